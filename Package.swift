@@ -8,6 +8,7 @@ let modules: [Target] = [
     library("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
     library("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
     library("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
+    library("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev"),
     .target(name: "CLinux", path: "Sources/Base/CLinux"),
     .target(name: "CTracing", path: "Sources/Base/CTracing"),
     .target(name: "CKeccak", path: "Sources/Base/CKeccak"),
@@ -21,6 +22,7 @@ let modules: [Target] = [
     module("SettingTables", in: .base),
     module("Digests", in: .base, uses: ["CKeccak", "COpenSSL"]),
     module("YAML", in: .base, uses: ["CYAML"]),
+    module("SQLite", in: .base, uses: ["CSQLite"]),
     module("Wire", in: .base),
     module("Tasks", in: .base),
     module("Linux", in: .base, uses: ["CLinux", .system]),
@@ -37,7 +39,9 @@ let modules: [Target] = [
         uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Images", "Linux", "Wire", .system]),
     module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),
     module("InputTimes", in: .content, uses: ["Digests", "GoCompat", "Layers", "Linux", "Mirroring", "Wire"]),
-    module("BlobStore", in: .content, uses: ["Digests", "GoCompat", "Images", "Layers", "Linux", "Wire", .system]),
+    module(
+        "BlobStore", in: .content,
+        uses: ["Digests", "GoCompat", "Images", "Layers", "Linux", "SQLite", "Wire", .system]),
 
     // Network: TLS, HTTP, RPC and the registry client.
     module("HTTPMessages", in: .network, uses: ["GoCompat", .httpTypes]),
@@ -439,7 +443,7 @@ let modules: [Target] = [
     tests(of: "Layers", in: .content, with: ["CISAL", "CLinux", "Digests", "Images", "Linux", .system], inputs: true),
     tests(of: "Mirroring", in: .content, with: ["Digests", "Layers", "Linux", "Wire", .system]),
     tests(of: "InputTimes", in: .content, with: ["Digests", "GoCompat", "Layers", "Linux", .system]),
-    tests(of: "BlobStore", in: .content, with: ["CLinux", "Digests", "Images", "Layers", "Linux", .system]),
+    tests(of: "BlobStore", in: .content, with: ["CLinux", "Digests", "Images", "Layers", "Linux", "SQLite", .system]),
     tests(
         of: "Sandbox", in: .execute,
         with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),
@@ -500,7 +504,8 @@ let modules: [Target] = [
     tests(
         of: "BuildDriver", in: .commands,
         with: [
-            "CommandOptions", "CommandSupport", "Digests", "DockerFlags", "ImageCommands", "Images", "Ledgers",
+            "BlobStore", "CommandOptions", "CommandSupport", "Digests", "DockerFlags", "ImageCommands", "Images",
+            "Ledgers",
             "MeshProtocol", "ProjectLoading", "Projects", "RPC", "RebuildCauses", "Reports", "Sandbox", "Scheduling",
             "Solver", "Stages", "Tasks", .system,
         ]),

@@ -151,7 +151,7 @@ package struct BuildSession {
         let withheld = mode == .build ? WithheldAgent(reading.sources, on: backend) : nil
         for warning in withheld?.warnings ?? [] { environment.report(.warning(warning)) }
         let learned = LearnedDurations(
-            root: environment.store.root, project: opened.project.name, report: environment.report)
+            in: environment.store, project: opened.project.name, report: environment.report)
         let terminal =
             flags.introspection.isWanted ? UserTerminal(keepsGoing: flags.keepGoing, report: environment.report) : nil
         let coordinator = try coordinator(

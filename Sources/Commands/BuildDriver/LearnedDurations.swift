@@ -1,48 +1,33 @@
-// How long a project's stages took, kept beside the blobs from build to build: the scheduler asks what is slow.
-import FoundationEssentials
-import Linux
+// Keeps how long a project's stages took from build to build, so that the scheduler knows which are slow.
+import BlobStore
+import Digests
 import Reports
 import Scheduling
 import Solver
-import SystemPackage
 
-/// A build is right without them, so that nothing here fails: what is wrong is said in the log.
+/// A build is right without the durations, so an error is only logged.
 struct LearnedDurations {
-    private let folder: FilePath
-    private let file: FilePath
+    private let records: BoundedRecords
+    private let key: BlobDigest
     private let report: @Sendable (BuildEvent) -> Void
 
-    init(root: FilePath, project: String, report: @escaping @Sendable (BuildEvent) -> Void) {
-        folder = root.appending("durations")
-        file = folder.appending(Slug.tag(project))
+    init(in store: Store, project: String, report: @escaping @Sendable (BuildEvent) -> Void) {
+        records = store.records(.durations)
+        key = BlobDigest(of: Array(Slug.tag(project).utf8))
         self.report = report
     }
 
-    /// The encoded book; empty when there is none.
-    func read() -> [UInt8] {
-        let size = (try? FileManager.default.attributesOfItem(atPath: file.string))?[.size] as? UInt ?? 0
-        guard size > 0 else { return [] }
-        guard size <= DurationBook.encodedBytesMax, let data = FileManager.default.contents(atPath: file.string) else {
-            report(.detail("ignoring the stage durations in \(file) (\(size) bytes): too large or unreadable"))
-            return []
-        }
-        return [UInt8](data)
-    }
+    /// Returns the encoded book, or no bytes if there is none.
+    func read() -> [UInt8] { records.bytes(for: key) ?? [] }
 
-    /// Adds what a build measured to what is there by now. Of two builds that end in the same moment one may be
-    /// forgotten: both are estimates, and the file is whole in any case.
     func add(_ measured: [String: Int64]) {
         guard !measured.isEmpty else { return }
-        var book = DurationBook()
         do {
-            let known = read()
-            if !known.isEmpty { book = try DurationBook(decoding: known) }
-        } catch { report(.detail("\(file): \(error); discarding the recorded stage durations")) }
-        book.record(DurationBook(measured))
-        do {
-            try FileManager.default.createDirectory(
-                atPath: folder.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-            try AtomicFile.write(book.encode(), to: file, mode: 0o644, durability: .content)
+            try records.update(bytesOf: key) { known in
+                var book = known.flatMap { try? DurationBook(decoding: $0) } ?? DurationBook()
+                book.record(DurationBook(measured))
+                return book.encode()
+            }
         } catch { report(.detail("cannot save the stage durations: \(error)")) }
     }
 }

@@ -67,7 +67,7 @@ struct DaemonLoad: Sendable {
     /// that this store has loaded count. An image that was pulled again does not: a pull skips the blobs of unpacked layers.
     private func loadedBlobs() async throws -> Set<BlobDigest> {
         let loads = image.layerBlobs.map {
-            ($0.blob.digest, Self.versions(in: export.store.loadedBlobs.text(for: $0.blob.digest)))
+            ($0.blob.digest, Self.versions(in: export.store.records(.loadedBlobs).text(for: $0.blob.digest)))
         }
         let present = Set(try await daemon.versions(of: Set(loads.flatMap(\.1).map(\.id)).sorted()))
         return Set(loads.compactMap { blob, versions in present.isDisjoint(with: versions) ? nil : blob })
@@ -82,7 +82,7 @@ struct DaemonLoad: Sendable {
             let loaded = try await daemon.versions(of: [image.identity.descriptor.digest]).first
         else { return }
         for (blob, _) in image.layerBlobs {
-            _ = try? export.store.loadedBlobs.update(blob.digest) { record in
+            _ = try? export.store.records(.loadedBlobs).update(blob.digest) { record in
                 let earlier = Self.versions(in: record).filter { $0.id != loaded.id }
                 return ([loaded] + earlier).prefix(Self.rememberedMax).map(\.text).joined(separator: " ")
             }

@@ -15,6 +15,7 @@ package struct BlobDirectory: Sendable {
     let partials: FilePath
     let work: WorkArea
     let verified: VerifiedBlobs
+    let events: EventLog
 
     /// Bytes that are read and hashed at a time.
     static let chunkBytes = 256 << 10
@@ -32,29 +33,17 @@ package struct BlobDirectory: Sendable {
     /// Bytes of the blob; nil when it is absent.
     package func size(_ digest: BlobDigest) -> Int64? { Disk.size(path(of: digest)) }
 
-    /// Returns when the blob was last read or stored, in Unix seconds, or nil if it is absent.
+    /// Returns when the blob was stored or last passed to `read`, in Unix seconds, or nil if it is absent.
     package func lastUse(of digest: BlobDigest) -> Int64? { Disk.modified(path(of: digest)) }
 
-    /// Sets the blob's last use to now. That changes its ctime too, which must not make a verified blob need another
-    /// hash.
-    func noteUse(_ digest: BlobDigest) {
-        let name = digest.hex
-        // Cleaners compare whole seconds, and the requests of one job name the same files many times.
-        guard let before = Disk.status(of: name, in: path), Disk.modified(before) != UnixTime.seconds,
-            unsafe utimensat(AT_FDCWD, path.string + "/" + name, nil, AT_SYMLINK_NOFOLLOW) == 0,
-            verified.contains(digest, before), let after = Disk.status(of: name, in: path),
-            after.st_ino == before.st_ino
-        else { return }
-        if verified.isHashedHere(digest, before) {
-            verified.insert(digest, after)
-        } else {
-            verified.record(digest, after)
-        }
-    }
+    /// Counts as a use for the order of eviction.
+    package func noteUse(_ digest: BlobDigest) { events.note(.used, [.blob(digest)]) }
 
     /// The whole blob, verified. A damaged one is removed and reported as `corrupt`.
     package func read(_ digest: BlobDigest, atMost bytesMax: Int) throws -> [UInt8] {
-        try read(digest, atMost: bytesMax, noting: UseInterval.usual)
+        let bytes = try read(digest, atMost: bytesMax, noting: UseInterval.manifest)
+        noteUse(digest)
+        return bytes
     }
 
     /// Reads the blob like `read`, but does not count as a use. Cleaners call this.
@@ -76,7 +65,7 @@ package struct BlobDirectory: Sendable {
     package func open(_ digest: BlobDigest) throws -> FileDescriptor {
         do {
             let file = try FileDescriptor.open(path(of: digest), .readOnly, options: [.closeOnExec, .noFollow])
-            if let last = lastUse(of: digest), UnixTime.seconds - last > UseInterval.usual { noteUse(digest) }
+            noteUse(digest)
             return file
         } catch Errno.noSuchFileOrDirectory {
             throw StoreError.absentBlob(digest)
@@ -133,6 +122,7 @@ package struct BlobDirectory: Sendable {
     /// Moves a file whose bytes the caller has verified into the store.
     func place(_ file: FilePath, as digest: BlobDigest) throws {
         try Disk.rename(file, to: path(of: digest))
+        events.note(.changed, [.blob(digest)])
         verified.insert(digest, Disk.status(of: digest.hex, in: path))
     }
 
@@ -142,6 +132,7 @@ package struct BlobDirectory: Sendable {
         try file.setMetadata(owner: geteuid(), group: getegid(), permissions: 0o600, attributes: [])
         try file.setModified(FileTime.present)
         try Directory(self.path).move(path, from: layer, to: Array(digest.hex.utf8))
+        events.note(.changed, [.blob(digest)])
     }
 
     /// Hashes these blobs, and removes those that are damaged.
@@ -151,7 +142,7 @@ package struct BlobDirectory: Sendable {
     /// that has replaced it meanwhile is left alone.
     private func require(_ digest: BlobDigest, is actual: BlobDigest, in inode: ino_t?) throws {
         guard digest != actual else { return }
-        if Disk.status(path(of: digest))?.st_ino == inode { try Disk.remove(path(of: digest)) }
+        if Disk.status(path(of: digest))?.st_ino == inode { try remove(digest) }
         throw StoreError.corrupt(expected: digest, actual: actual)
     }
 
@@ -271,5 +262,8 @@ package struct BlobDirectory: Sendable {
     }
 
     /// Removes the blob. It is not an error if it is absent.
-    package func remove(_ digest: BlobDigest) throws { try Disk.remove(path(of: digest)) }
+    package func remove(_ digest: BlobDigest) throws {
+        try Disk.remove(path(of: digest))
+        events.note(.changed, [.blob(digest)])
+    }
 }

@@ -21,11 +21,13 @@ package struct CacheMountDirectory: Sendable {
 
     package let path: FilePath
     private let work: WorkArea
+    private let events: EventLog
     private let log: @Sendable (String) -> Void
     private let checks = CheckSchedule()
     let syncs = BackgroundSyncs()
 
-    init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
+    init(path: FilePath, work: WorkArea, events: EventLog, log: @escaping @Sendable (String) -> Void) {
+        self.events = events
         self.path = path
         self.work = work
         self.log = log
@@ -125,6 +127,7 @@ package struct CacheMountDirectory: Sendable {
             file(.snapshots, key), with: format(.snapshots).sealed(bytes), draft: work.temporaryPath("record"))
         for file in syncs ? [file(.snapshots, key), path] : [] { try Disk.sync(file) }
         try Disk.remove(file(.copies, key))
+        events.note(.changed, directories.map { ItemName(.cache, Self.name(of: $0)) })
     }
 
     /// Removes the records and marks of directories that are gone.

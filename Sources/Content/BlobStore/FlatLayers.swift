@@ -71,6 +71,7 @@ struct FlatLayers {
         // A running step may have the damaged one mounted.
         if Disk.isDirectory(folder) { try Disk.rename(folder, to: draft.appending(LayerRepair.asidePrefix + "flat")) }
         try Disk.rename(draft, to: folder)
+        layers.events.note(.changed, [name])
         return files
     }
 

@@ -15,6 +15,8 @@ package struct InputCopies: Sendable {
     private static let callers = "callers"
     /// Where `CloneStore` keeps clones, below the root or a caller's home.
     private static let clones = "weft/remotes"
+    /// The entries of the store's root that hold copies.
+    static let directoryNames = byDigest + [callers, "weft"]
 
     package init(_ store: Store) { self.init(of: store.layers) }
 
@@ -32,33 +34,46 @@ package struct InputCopies: Sendable {
     package func use(_ kind: ItemKind, at paths: [FilePath]) throws -> Use {
         let depth = root.components.count
         let names = paths.map { ItemName(kind, FilePath(root: nil, $0.components.dropFirst(depth)).string) }
-        return Use(try layers.pins.hold(names, settlingOnRelease: true), paths)
+        return Use(try layers.pins.hold(names, settlingOnRelease: true), paths, names, layers.events)
     }
 
     package final class Use: Sendable {
         private let hold: PinHold
         private let paths: [FilePath]
+        private let names: [ItemName]
+        private let events: EventLog
 
-        fileprivate init(_ hold: PinHold, _ paths: [FilePath]) {
+        fileprivate init(_ hold: PinHold, _ paths: [FilePath], _ names: [ItemName], _ events: EventLog) {
             self.hold = hold
             self.paths = paths
+            self.names = names
+            self.events = events
         }
 
-        /// The new time also makes the next inventory measure a clone again.
-        deinit { for path in paths { Disk.noteUse(path) } }
+        /// The new time has a directory measured again.
+        deinit {
+            for path in paths { Disk.noteUse(path) }
+            events.note(.changed, names)
+        }
     }
 
-    /// All entries of the directories that hold items of `kind`. A work area may go while it is listed.
-    func candidates(of kind: ItemKind) -> [ItemName] {
-        func children(_ parent: String) -> [String] {
-            let names = (try? Directory(root.appending(parent)).names()) ?? []
-            return names.map { parent + "/" + String(decoding: $0, as: UTF8.self) }
+    /// Returns the directories that hold items of `kind`, relative to the store's root.
+    static func directories(of kind: ItemKind, in root: FilePath) -> [String] {
+        kind == .context
+            ? children(of: "run", in: root) + byDigest
+            : [clones] + children(of: callers, in: root).map { $0 + "/" + clones }
+    }
+
+    /// The files that callers have sent to the running servers.
+    var sentFiles: [ItemName] {
+        Self.children(of: "run", in: root).flatMap { Self.children(of: $0, in: root) }.map { ItemName(.context, $0) }
+            .filter(Self.isName)
+    }
+
+    private static func children(of parent: String, in root: FilePath) -> [String] {
+        ((try? Directory(root.appending(parent)).names()) ?? []).map {
+            parent + "/" + String(decoding: $0, as: UTF8.self)
         }
-        let directories =
-            kind == .context
-            ? children("run") + Self.byDigest
-            : [Self.clones] + children(Self.callers).map { $0 + "/" + Self.clones }
-        return directories.flatMap(children).map { ItemName(kind, $0) }
     }
 
     static func isName(_ item: ItemName) -> Bool {

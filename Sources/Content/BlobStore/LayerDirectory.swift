@@ -14,6 +14,7 @@ package struct LayerDirectory: Sendable {
     let blobs: BlobDirectory
     let work: WorkArea
     let pins: Pins
+    var events: EventLog { blobs.events }
     let log: @Sendable (String) -> Void
     let record: SealedRecord
     /// Finds mirrors, earlier copies and blobs with reusable chunks by a sample of their files, and layers by their lists.
@@ -29,7 +30,7 @@ package struct LayerDirectory: Sendable {
     package static let filesName = "fs"
 
     init(
-        path: FilePath, form: LayerForm, blobs: BlobDirectory, work: WorkArea, pins: Pins,
+        path: FilePath, form: LayerForm, blobs: BlobDirectory, work: WorkArea, pins: Pins, similar: BoundedRecords,
         log: @escaping @Sendable (String) -> Void
     ) {
         self.form = form
@@ -40,7 +41,7 @@ package struct LayerDirectory: Sendable {
         self.log = log
         record = SealedRecord(kind: "layer", version: 2, bytesMax: Self.recordBytesMax, log: log)
         storeRoot = path.removingLastComponent()
-        similar = BoundedRecords(path: storeRoot.appending("similar-trees"), kind: "similar", work: work, log: log)
+        self.similar = similar
     }
 
     /// Nil when the layer is absent, or its record damaged.
@@ -139,8 +140,11 @@ package struct LayerDirectory: Sendable {
             LayerRepair(of: diffID, in: self).moveAsideFiles(to: temporary)
             try remove(diffID, ifStill: standing)
         }
+        noteChange(of: diffID)
         return target.appending(Self.filesName)
     }
+
+    func noteChange(of diffID: BlobDigest) { events.note(.changed, [.layer(diffID)]) }
 
     /// Callers that change a record concurrently without the layer's lock may lose one of the changes.
     func change(_ diffID: BlobDigest, _ body: (inout LayerRecord) -> Void) throws {
@@ -149,6 +153,7 @@ package struct LayerDirectory: Sendable {
         try Disk.replace(
             folder(of: diffID).appending(Self.recordName), with: record.sealed(Array(known.text.utf8)),
             draft: work.temporaryPath("record"))
+        noteChange(of: diffID)
     }
 
     /// Removes the layer, which must not be mounted. It is not an error if it is absent.
@@ -165,6 +170,7 @@ package struct LayerDirectory: Sendable {
             try Disk.rename(folder(of: diffID), to: temporary)
         } catch StoreError.system(_, _, .noSuchFileOrDirectory) { return }
         seen[diffID] = nil
+        noteChange(of: diffID)
         try TreeRemoval.remove(temporary)
     }
 

@@ -4,7 +4,7 @@ package import SystemPackage
 
 extension Store {
     /// The stores of all releases have these directories at their root, so a directory with all of them counts as one.
-    package static let identifyingDirectories = ["layers", "blobs", "steps", "repos", "run", "trash"]
+    package static let identifyingDirectories = ["layers", "blobs", "repos", "run", "trash"]
 
     /// Creates the directory and its parents; false when it exists.
     @discardableResult

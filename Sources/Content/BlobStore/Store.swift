@@ -1,4 +1,4 @@
-// Opens the directory that holds a node's blobs, layers, step results, tags of local repos and work areas.
+// Opens the directory that holds a node's blobs, layers, index, tags of local repos and work areas.
 import Layers
 import Linux
 import Synchronization
@@ -13,18 +13,17 @@ package final class Store: Sendable {
     package let root: FilePath
     package let blobs: BlobDirectory
     package let layers: LayerDirectory
-    package let steps: StepRecordDirectory
+    package let steps: StepRecords
     package let cacheHistories: CacheMountHistories
     package let cacheFolder: CacheMountDirectory
     package let tags: TagDirectory
-    package let imageTimes: BoundedRecords
-    package let pushedLayers: BoundedRecords
-    /// By blob, the images with it that `--load` has given to a Docker on containerd.
-    package let loadedBlobs: BoundedRecords
     package let work: WorkArea
     package let pins: Pins
     package let freeSpace: FreeSpaceWatch
-    let treeUsages = TreeUsages()
+    let index: StoreIndex
+    let events: EventLog
+    /// Events were lost, and the index could not be told so.
+    let wantsScan = Atomic(false)
     private let attached = Mutex<StoreEvictor?>(nil)
 
     /// - Parameter log: is told of a migration, and of damaged records, which count as absent.
@@ -38,27 +37,25 @@ package final class Store: Sendable {
         let version = try StoreVersion.check(root)
         let idMap = form == .packed ? nil : try StoreIDMap.check(root)
         let migration = version < StoreVersion.current ? try StoreMigration(of: root) : nil
-        for path in ["blobs", "blobs/sha256", "partial", "layers", "steps", "repos", "run", "trash"] {
+        for path in ["blobs", "blobs/sha256", "partial", "layers", "repos", "run", "trash"] {
             try Disk.makeDirectory(root.appending(path))
         }
         work = try WorkArea.make(in: root.appending("run"))
         try idMap?.write(in: root, work: work)
         if form == .unpacked { try NodeMark.apply(to: root, work: work) }
-        let verified = BoundedRecords(path: root.appending("verified-blobs"), kind: "verified-blob", work: work) { _ in
-        }
+        index = StoreIndex(in: root, work: work, log: log)
+        events = EventLog(index)
         blobs = BlobDirectory(
             path: root.appending("blobs/sha256"), partials: root.appending("partial"), work: work,
-            verified: VerifiedBlobs(records: verified))
-        pins = Pins(root: root, work: work, blobs: blobs)
+            verified: VerifiedBlobs(records: BoundedRecords(.verifiedBlobs, in: index)), events: events)
+        pins = Pins(root: root, work: work, events: events)
         layers = LayerDirectory(
-            path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
-        steps = StepRecordDirectory(path: root.appending("steps"), work: work, log: log)
+            path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins,
+            similar: BoundedRecords(.similarTrees, in: index), log: log)
+        steps = StepRecords(in: root, index: index, events: events, log: log)
         cacheHistories = CacheMountHistories(path: root.appending("caches"), work: work, log: log)
-        cacheFolder = CacheMountDirectory(path: root.appending("caches"), work: work, log: log)
+        cacheFolder = CacheMountDirectory(path: root.appending("caches"), work: work, events: events, log: log)
         tags = TagDirectory(path: root.appending("repos"), work: work, log: log)
-        imageTimes = BoundedRecords(path: root.appending("image-times"), kind: "image-time", work: work, log: log)
-        pushedLayers = BoundedRecords(path: root.appending("pushed-layers"), kind: "pushed-layer", work: work, log: log)
-        loadedBlobs = BoundedRecords(path: root.appending("loaded-blobs"), kind: "loaded-blob", work: work, log: log)
         do { try migration?.run(on: self) } catch {
             try? close()
             throw error
@@ -67,6 +64,8 @@ package final class Store: Sendable {
             try blobs.removeOldPartials(now: UnixTime.seconds)
         } catch { log("old downloads can't be removed: \(error)") }
     }
+
+    package func records(_ kind: BoundedRecords.Kind) -> BoundedRecords { BoundedRecords(kind, in: index) }
 
     /// The directory of cache mounts, created if it is missing. Steps inherit nothing of the host from it.
     package func prepareCaches() throws -> FilePath {
@@ -83,13 +82,20 @@ package final class Store: Sendable {
     /// Those of a rootless store are left to a process that has its IDs.
     package func reapDead() throws -> [AbandonedArea] {
         guard UserNamespace.isActive || !StoreIDMap.isRecorded(in: root) else { return [] }
-        return try AbandonedArea.all(in: root.appending("run"))
+        let areas = try AbandonedArea.all(in: root.appending("run"))
+        // A killed process has lost its last events.
+        if !areas.isEmpty, (try? StoreScan.request(in: index)) == nil { wantsScan.store(true, ordering: .relaxed) }
+        return areas
     }
 
     /// Removes this process's work area; the store is not used after it.
     package func close() throws {
         layers.syncs.wait()
         cacheFolder.syncs.wait()
+        tags.syncs.wait()
+        // The events come before the pins end. If they cannot be written, a later scan finds their items.
+        if (try? events.flush()) != nil, index.isOpen { try? IndexUpdate.shortenBacklog(of: index) }
+        index.close()
         // The evictor refers to the store, so this breaks a reference cycle.
         attached.withLock { $0 = nil }
         try work.close()

@@ -17,6 +17,8 @@ package enum StoreError: Error, Equatable, CustomStringConvertible {
     /// The layer's directory does not give the layer's bytes again.
     case notReproducible(expected: BlobDigest, actual: BlobDigest)
     case badName(kind: String, name: String)
+    /// SQLite has failed for another reason than a system call.
+    case index(path: String, String)
 
     package var description: String {
         switch self {
@@ -37,6 +39,8 @@ package enum StoreError: Error, Equatable, CustomStringConvertible {
         case .notReproducible(let expected, let actual):
             "layer \(expected) cannot be recreated from its files, whose digest is now \(actual); fetch its blob "
                 + "instead, or build again"
+        case .index(let path, let reason):
+            "cannot use the index \(path): \(reason); if another weft process on this store is suspended, resume or end it"
         case .badName(let kind, let name):
             "\"\(name)\" is not a valid \(kind) name: use letters, digits, \"_\", \".\" and \"-\""
         }

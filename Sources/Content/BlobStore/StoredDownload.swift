@@ -14,10 +14,14 @@ package struct StoredDownload: Sendable {
 
     private let work: WorkArea
     private let path: FilePath
+    private let name: ItemName
+    private let events: EventLog
 
     package init(of url: String, in store: Store) {
         work = store.work
-        path = store.root.appending(Self.directoryName).appending(BlobDigest(of: Array(url.utf8)).hex)
+        events = store.events
+        name = ItemName(.context, Self.directoryName + "/" + BlobDigest(of: Array(url.utf8)).hex)
+        path = store.root.appending(name.text)
     }
 
     /// Links the file to `target`, and gives what was kept with it. Nil when there is none.
@@ -33,7 +37,7 @@ package struct StoredDownload: Sendable {
             (try? Self.link(path.appending(digest.hex), to: target)) != nil,
             let size = Disk.size(target)
         else { return nil }
-        Disk.noteUse(path)
+        events.note(.used, [name])
         return (digest, size, Array(lines[1...]))
     }
 
@@ -53,9 +57,13 @@ package struct StoredDownload: Sendable {
         try Disk.write(Self.record.sealed(Array(text.utf8)), to: draft.appending(Self.recordName))
         remove()
         _ = try Disk.placeDirectory(draft, at: path)
+        events.note(.changed, [name])
     }
 
-    package func remove() { try? TreeRemoval.remove(path) }
+    package func remove() {
+        try? TreeRemoval.remove(path)
+        events.note(.changed, [name])
+    }
 
     private static func link(_ file: FilePath, to target: FilePath) throws {
         try Kernel.link(

@@ -9,6 +9,7 @@ package struct TagDirectory: Sendable {
     private let path: FilePath
     private let work: WorkArea
     private let record: SealedRecord
+    let syncs = BackgroundSyncs()
 
     /// Bytes of a tag's contents.
     package static let contentsBytesMax = 128 << 10
@@ -51,8 +52,8 @@ package struct TagDirectory: Sendable {
         Disk.status(try path(of: tag, project)) != nil
     }
 
-    /// Creates the tag unless it exists. Of concurrent callers, one succeeds. Neither the tag nor what it names is
-    /// synced, so a crash of the host may lose both.
+    /// Creates the tag unless it exists. Of concurrent callers, one succeeds. The tag of a local repo is
+    /// synced in the background. What it names is not, and is checked after a crash of the host.
     package func create(_ tag: String, of project: String, _ contents: [UInt8]) throws -> Creation {
         let target = try path(of: tag, project)
         let temporary = work.temporaryPath("tag")
@@ -65,8 +66,15 @@ package struct TagDirectory: Sendable {
                 if let found = record.read(target) { return .exists(found) }
                 try setAsideDamaged(target, project)
             }
+            if !TagFolder.isOfRegistry(project) { syncs.start { [path] in Self.sync(target, upTo: path) } }
             return .created
         } catch let error as SystemError { throw StoreError(error.reason, "write", target) }
+    }
+
+    private static func sync(_ tag: FilePath, upTo top: FilePath) {
+        for path in sequence(first: tag, next: { $0 == top ? nil : $0.removingLastComponent() }) {
+            try? Disk.sync(path)
+        }
     }
 
     /// The tag is read again under a lock, since another process may have replaced it with an intact one.

@@ -26,13 +26,7 @@ struct FileIdentity: Hashable, Sendable {
 
     /// Whether `file`'s file system is one of those whose times and inode numbers can be trusted that far: local ones.
     /// Times of a server are by another clock; FUSE makes up what it likes.
-    static func isTrusted(_ file: Int32) -> Bool {
-        switch linux_filesystem_magic_of(file) {
-        // ext2 to ext4, xfs, btrfs, tmpfs, overlay, f2fs, bcachefs, zfs (statfs(2)).
-        case 0xEF53, 0x5846_5342, 0x9123_683E, 0x0102_1994, 0x794C_7630, 0xF2F5_2010, 0xCA45_1A4E, 0x2FC1_2FC1: true
-        default: false
-        }
-    }
+    static func isTrusted(_ file: Int32) -> Bool { Kernel.isLocalFileSystem(linux_filesystem_magic_of(file)) }
 }
 
 extension FileIdentity {

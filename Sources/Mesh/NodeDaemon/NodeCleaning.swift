@@ -50,7 +50,7 @@ private final class NodeCleaning: Sendable {
             logger.info(
                 "garbage collection finished", metadata: ["freed": "\(ReadableNumber.bytes(report.freedBytes))"])
         }
-        let size = report.bytesBefore - report.freedBytes
+        let size = report.storeBytes
         let lacking = max(request.reserve - report.available, size - (request.budget ?? size), 0)
         guard lacking > 0 && report.shortfall > 0 || !report.failures.isEmpty else { return }
         warn(

@@ -14,23 +14,25 @@ extension NodeGossip {
 
     /// Tells the mesh what the store holds, and keeps the list of peers current. Runs until it is cancelled.
     func advertise(_ store: Store, to view: MeshView, on threads: BlockingThreads, _ logger: Logger) async {
-        do {
-            let watch = try StoreWatch(store)
-            var met: [Holdings.Peer] = []
-            repeat {
-                let begun = ContinuousClock.now
+        let watch = StoreWatch(store)
+        var met: [Holdings.Peer] = []
+        var isFailing = false
+        repeat {
+            let begun = ContinuousClock.now
+            do {
                 let news = try await withTaskExecutorPreference(threads) { try watch.news() }
                 await availability.note(
                     held: news.held.map { HeldDigest($0) }, dropped: news.dropped.map { HeldDigest($0) })
-                let peers = view.peers
-                if peers != met { await availability.meet(peers) }
-                met = peers
-                let pause = begun.duration(to: .now) * Self.storePausesPerLook
-                if pause > Self.storeInterval { try await Task.sleep(for: pause) }
-            } while await Ticks.next(Self.storeInterval)
-        } catch is CancellationError {
-        } catch {
-            logger.error("this node stopped advertising its content", metadata: ["reason": "\(error)"])
-        }
+                isFailing = false
+            } catch {
+                if !isFailing { logger.error("cannot advertise this node's content", metadata: ["reason": "\(error)"]) }
+                isFailing = true
+            }
+            let peers = view.peers
+            if peers != met { await availability.meet(peers) }
+            met = peers
+            let pause = begun.duration(to: .now) * Self.storePausesPerLook
+            if pause > Self.storeInterval { try? await Task.sleep(for: pause) }
+        } while await Ticks.next(Self.storeInterval)
     }
 }

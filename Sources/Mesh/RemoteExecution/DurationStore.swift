@@ -1,25 +1,21 @@
 // Keeps the step durations of each project on a node, for clients whose stores are empty.
+import BlobStore
 import MeshProtocol
 import RPC
 import Scheduling
-import SystemPackage
 
-/// `DurationStore` has one file for each partition and project. Durations are estimates, so a damaged file is simply
-/// replaced.
+/// `DurationStore` has one record for each partition and project.
 struct DurationStore {
-    private let files: PartitionFiles
+    private let records: PartitionRecords
 
-    init(store root: FilePath, projectsMax: Int = 1_000) {
-        files = PartitionFiles(
-            in: root.appending("mesh-durations"), countMax: projectsMax, bytesMax: DurationQuery.bookBytesMax)
-    }
+    init(in store: Store) { records = PartitionRecords(.meshDurations, in: store) }
 
     func answer(_ query: DurationQuery, from peer: PeerIdentity) throws -> DurationAnswer {
         guard !query.measured.isEmpty else {
-            return DurationAnswer(book: files.read(query.project, of: query.partition, for: peer))
+            return DurationAnswer(book: records.read(query.project, of: query.partition, for: peer))
         }
         let measured = try DurationBook(decoding: query.measured)
-        try files.update(query.project, of: query.partition, for: peer) { old in
+        try records.update(query.project, of: query.partition, for: peer) { old in
             var book = (try? DurationBook(decoding: old)) ?? DurationBook()
             book.record(measured)
             return book.encode(bytesMax: DurationQuery.bookBytesMax)

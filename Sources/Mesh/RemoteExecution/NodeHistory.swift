@@ -1,18 +1,18 @@
 // Answers clients' questions about earlier builds from a node's store.
 
+import BlobStore
 import Linux
 import MeshProtocol
 import RPC
-import SystemPackage
 
 struct NodeHistory: HistoryServices {
     private let durationStore: DurationStore
     private let fingerprintStore: FingerprintStore
     private let threads: BlockingThreads
 
-    init(store root: FilePath, threads: BlockingThreads) {
-        durationStore = DurationStore(store: root)
-        fingerprintStore = FingerprintStore(store: root)
+    init(store: Store, threads: BlockingThreads) {
+        durationStore = DurationStore(in: store)
+        fingerprintStore = FingerprintStore(in: store)
         self.threads = threads
     }
 

@@ -179,7 +179,7 @@ package final class NodeHost: NodeServices {
         self.threads = threads
         self.health = health
         recordStore = records
-        history = NodeHistory(store: store.root, threads: threads)
+        history = NodeHistory(store: store, threads: threads)
         self.surroundings = surroundings
         self.logger = logger
         lasting = LastingStages(clock) { [claims = surroundings.claims] in await claims?.isAwaited($0) ?? false }

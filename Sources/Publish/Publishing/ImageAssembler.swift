@@ -59,11 +59,11 @@ package struct ImageAssembler: Sendable {
     private func stamp(of order: AssemblyRequest, on base: ImageConfig, isDryRun: Bool) throws -> Stamp {
         let layers = order.content.layers.map(\.diffID)
         let key = BlobDigest(of: Array(([order.digest.hex] + layers.map(\.hex)).joined(separator: " ").utf8))
-        if let known = Stamp.parse(store.imageTimes.text(for: key)) { return known }
+        if let known = Stamp.parse(store.records(.imageTimes).text(for: key)) { return known }
         let newest = order.layerTimes.compactMap(\.self).max() ?? (order.layerTimes.isEmpty ? 0 : now())
         let time = max(newest, (Timestamp.nanoseconds(base.created) ?? 0) / 1_000_000)
         let first = Stamp(time: time, key: key)
         if isDryRun || !order.layerTimes.contains(nil) { return first }
-        return Stamp.parse(try store.imageTimes.update(key) { (Stamp.parse($0) ?? first).text }) ?? first
+        return Stamp.parse(try store.records(.imageTimes).update(key) { (Stamp.parse($0) ?? first).text }) ?? first
     }
 }

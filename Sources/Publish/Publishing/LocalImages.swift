@@ -26,7 +26,7 @@ package struct LocalImages: PublishedLayers, OwnStages {
 
     /// Reads the stage's tag, and checks nothing.
     func storedSummary(_ id: StageID) throws -> StageSummary? {
-        try store.tags.read(id.description, of: folder).flatMap(StageSummary.init)
+        try StageSummary(of: id, in: folder, store)
     }
 
     /// Nil when the stage is not there, or a document or layer of it is gone.

@@ -35,7 +35,7 @@ package struct RegistryImages: PublishedLayers, OwnStages {
     }
 
     func remembered(_ id: StageID) throws -> StageSummary? {
-        try store.tags.read(id.description, of: cache).flatMap(StageSummary.init)
+        try StageSummary(of: id, in: cache, store)
     }
 
     /// Nil when the stage is gone or broken.

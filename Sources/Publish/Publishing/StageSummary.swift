@@ -1,4 +1,5 @@
 // Defines what a build must know of a stage that it only reuses, without reading its documents.
+import BlobStore
 import Digests
 import Reports
 import Solver
@@ -34,6 +35,15 @@ struct StageSummary: Hashable, Sendable {
             createdAt: createdAt ?? Timestamp.nanoseconds(milliseconds: id.timestamp), byteCount: byteCount,
             addedByteCount: added, commit: commit)
         return PublishedStage(facts: facts, labels: labels ?? [:], layers: diffIDs)
+    }
+}
+
+extension StageSummary {
+    /// Reads a stage's tag. That counts as a use of its manifest, by which eviction orders the stage.
+    init?(of id: StageID, in folder: String, _ store: Store) throws {
+        guard let stored = try store.tags.read(id.description, of: folder) else { return nil }
+        self.init(stored)
+        store.blobs.noteUse(manifestDigest)
     }
 }
 

@@ -15,7 +15,7 @@ package struct PushHistory: Sendable {
     /// By diff ID, a line `REPOSITORY HEX SIZE` for each registry, the latest first.
     private let records: BoundedRecords
 
-    package init(_ store: Store) { records = store.pushedLayers }
+    package init(_ store: Store) { records = store.records(.pushedLayers) }
 
     package func pushes(of diffID: BlobDigest) -> [Push] { Self.parse(records.text(for: diffID)) }
 

@@ -139,7 +139,7 @@ import Testing
         let ofValues = [
             "CallRunner", "Command", "GitPolicy", "ImageState+Records", "JobLogin", "LayerPlaces", "ListHandler",
             "ListMerge", "PartPlan", "RebuildExplanation", "RecordIndex", "Refusal", "SessionCaller",
-            "StapelWork+Message", "StoreCleaner",
+            "StapelWork+Message",
         ]
         let onlyIterated = ["RemoteClone"]
         #expect(Set(users.map(\.name)) == Set((ofValues + onlyIterated).map { $0 + ".swift" }))

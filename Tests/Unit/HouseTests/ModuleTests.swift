@@ -172,7 +172,7 @@ import Testing
             "CKeccak": ["Digests"], "CSHA256": ["BatchHashing"], "CTracing": ["StepCalls"],
             "COpenSSL": ["PKI", "BatchHashing", "Digests", "TLS", "TemplateRuntime"], "CArchive": ["Layers"],
             "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
-            "CCurl": ["HTTPClient"], "CAnsible": ["Executor"], "CDashboard": ["Dashboard"],
+            "CSQLite": ["SQLite"], "CCurl": ["HTTPClient"], "CAnsible": ["Executor"], "CDashboard": ["Dashboard"],
             "NIOCore": ["Etcd", "Transport"], "NIOHTTP1": ["Transport"], "NIOPosix": ["Etcd", "Transport"],
             "NIOHTTP2": ["Transport"],
         ]

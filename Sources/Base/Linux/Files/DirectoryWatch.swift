@@ -1,4 +1,4 @@
-// Reports what happens to the entries of directories: inotify(7).
+// Reports which entries of directories are opened: inotify(7).
 import Glibc
 import SystemPackage
 
@@ -6,17 +6,6 @@ import SystemPackage
 
 /// The kernel queues the events of all processes, 16,384 by default, and drops later ones.
 package final class DirectoryWatch: Sendable {
-    package struct Events: OptionSet, Sendable {
-        package let rawValue: CInt
-
-        package init(rawValue: CInt) { self.rawValue = rawValue }
-
-        /// An entry comes to the directory, or leaves it.
-        package static let names = Events(rawValue: IN_CREATE | IN_DELETE | IN_MOVED_FROM | IN_MOVED_TO)
-        package static let metadata = Events(rawValue: IN_ATTRIB)
-        package static let opens = Events(rawValue: IN_OPEN)
-    }
-
     /// The longest event has 16 bytes and a name of 255.
     private static let bufferBytes = 64 << 10
 
@@ -27,8 +16,8 @@ package final class DirectoryWatch: Sendable {
     }
 
     /// Returns the number by which `drain` names the directory.
-    package func add(_ directory: FileName, for events: Events) throws(SystemError) -> CInt {
-        let mask = UInt32(events.rawValue | IN_ONLYDIR)
+    package func add(_ directory: FileName) throws(SystemError) -> CInt {
+        let mask = UInt32(IN_OPEN | IN_ONLYDIR)
         return try Kernel.check(unsafe inotify_add_watch(handle.raw, directory.bytes, mask), "watch", name: directory)
     }
 

@@ -44,7 +44,7 @@ package final class FileUseWatch {
         self.root = root
         for path in paths {
             guard let (status, directory, name) = try find(path) else { continue }
-            let number = try? opens?.watch.add(Kernel.procLink(of: directory), for: .opens)
+            let number = try? opens?.watch.add(Kernel.procLink(of: directory))
             withExtendedLifetime(directory) {}
             files[path] = (status, number.map { Entry(directory: $0, name: name.content) })
         }

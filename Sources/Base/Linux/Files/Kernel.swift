@@ -152,4 +152,10 @@ package enum Kernel {
 
     /// The magic number of the file system that holds `path`; negative when there is none.
     package static func magic(of path: String) -> Int64 { unsafe linux_filesystem_magic(path) }
+
+    /// Whether the magic number is that of ext2 to ext4, XFS, Btrfs, tmpfs, overlayfs, F2FS, bcachefs or ZFS (statfs(2)).
+    package static func isLocalFileSystem(_ magic: Int64) -> Bool {
+        [0xEF53, 0x5846_5342, 0x9123_683E, 0x0102_1994, 0x794C_7630, 0xF2F5_2010, 0xCA45_1A4E, 0x2FC1_2FC1]
+            .contains(magic)
+    }
 }

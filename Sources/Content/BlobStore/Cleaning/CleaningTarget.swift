@@ -10,6 +10,10 @@ package struct CleaningTarget: Hashable, Sendable {
     package var ageMax: Int64?
     /// Seconds for which whatever was used is left alone.
     package var recentSeconds: Int64
+    /// The same for images, which no pin protects between a build and the command that exports its result.
+    var recentImageSeconds = Self.recentSeconds
+    /// If it is set, only these items and those that are attached to them may be deleted.
+    var only: Set<ItemName>?
     /// The kinds of items that may be deleted.
     package var kinds: Set<ItemKind>
     var lackingInodes: Int64 = 0
@@ -35,4 +39,12 @@ package struct CleaningTarget: Hashable, Sendable {
 
     /// Returns how many bytes to free from a store that holds `total` bytes.
     func bytesToFree(of total: Int64) -> Int64 { max(lacking, budget.map { total - $0 } ?? 0, 0) }
+
+    /// Whether a store that held `total` bytes has enough space after `freed` was deleted. A budget of nothing also asks
+    /// for the items that have no bytes.
+    func isMet(total: Int64, freed: DiskUsage) -> Bool {
+        budget != 0 && freed.bytes >= bytesToFree(of: total) && freed.inodes >= lackingInodes
+    }
+
+    func asksForNothing(total: Int64) -> Bool { isMet(total: total, freed: DiskUsage()) && ageMax == nil }
 }

@@ -30,7 +30,7 @@ struct EvictionSchedule: Sendable {
     static let shortInterval = Duration.milliseconds(100)
     /// How long steps wait for space that is in use.
     static let recoveryTimeout = Duration.seconds(30)
-    /// A run lists the whole store. One that freed nothing is followed by a pause of ten times its length.
+    /// A run may read all items. One that freed nothing is followed by a pause of ten times its length.
     private static let backoffFactor = 10
     private static let backoffRange = Duration.seconds(1)...Duration.seconds(10)
 

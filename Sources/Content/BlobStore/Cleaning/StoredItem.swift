@@ -24,6 +24,12 @@ package enum ItemKind: String, CaseIterable, Comparable, Sendable {
     /// space itself.
     var isAttached: Bool { self == .step || self == .flattened || self == .memory }
 
+    /// A claim has no file. Its owner lists it for each cleaning.
+    var isClaim: Bool { self == .memory || self == .image }
+
+    /// Whether a use has the item read and measured again. Blobs and list segments never change, and are too many.
+    var changesWithUse: Bool { self != .blob && self != .context }
+
     package static func < (one: Self, other: Self) -> Bool { one.rank < other.rank }
 
     private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
@@ -51,18 +57,35 @@ package struct ItemName: Hashable, Comparable, Sendable, CustomStringConvertible
 package struct StoredItem: Hashable, Sendable {
     package let name: ItemName
     package let byteCount: Int64
-    /// Those of a layer are counted only when inodes are scarce.
-    var inodeCount: Int64 = 1
-    /// Unix seconds.
+    var inodeCount: Int64 = 0
+    /// Unix seconds, by a clock that may have been wrong.
     package internal(set) var lastUse: Int64
-    /// The items that must not be deleted while this one stays.
-    package let needs: [ItemName]
+    /// The items that must not be deleted while this one stays. Only claims and listed items have them here.
+    package internal(set) var needs: [ItemName]
+    /// The item's row in the index, and the `UseTurn` of its last use.
+    var id: Int64 = 0
+    var turn: Int64 = 0
+    /// The number of items that need this one and are not attached.
+    var referrerCount: Int64 = 0
+    var isAbsent = false
 
     package init(_ name: ItemName, byteCount: Int64, lastUse: Int64, needs: [ItemName] = []) {
         self.name = name
         self.byteCount = byteCount
         self.lastUse = lastUse
         self.needs = needs
+    }
+
+    func precedes(_ other: StoredItem) -> Bool { (turn, id) < (other.turn, other.id) }
+}
+
+/// The bytes are those of the blocks on the disk.
+struct DiskUsage: Hashable, Sendable {
+    var bytes: Int64 = 0
+    var inodes: Int64 = 0
+
+    static func + (one: Self, other: Self) -> Self {
+        Self(bytes: one.bytes + other.bytes, inodes: one.inodes + other.inodes)
     }
 }
 

@@ -55,24 +55,28 @@ package struct CleaningRequest: Hashable, Sendable {
 
     /// - Parameters:
     ///   - total: bytes of all items.
-    ///   - cached: those of them that could be evicted some day.
-    func target(on disk: DiskSpace, total: Int64, cached: Int64, inodes: Watermarks) -> CleaningTarget {
+    ///   - overhead: bytes of the store beside its items, which count against the budget.
+    ///   - cached: bytes of the items that could be evicted some day.
+    func target(on disk: DiskSpace, total: Int64, overhead: Int64, cached: Int64, inodes: Watermarks) -> CleaningTarget
+    {
         var target = CleaningTarget(ageMax: ageMax, recentSeconds: recentSeconds, kinds: kinds)
+        target.recentImageSeconds = recentSeconds
+        target.only = only
         target.takesAttached = eviction != nil && only == nil
         let bytes = Watermarks.bytes(of: disk, cached: cached, reserve: reserve)
         switch eviction {
         case nil:
-            target.budget = budget
+            target.budget = budget.map { max(0, $0 - overhead) }
             target.lacking = max(0, reserve - disk.freeBytes)
             target.lackingInodes = reserve > 0 ? disk.inodeReserve - disk.freeInodes : 0
         case .watermarks(let incoming):
-            if let budget, total > budget { target.budget = Watermarks.low(ofBudget: budget) }
+            if let budget, total + overhead > budget {
+                target.budget = max(0, Watermarks.low(ofBudget: budget) - overhead)
+            }
             target.lacking = bytes.excess(free: disk.freeBytes, incoming: incoming)
             target.lackingInodes = disk.mayLackInodes ? inodes.excess(free: disk.freeInodes) : 0
         case .everything:
             target.budget = 0
-            // A budget is met without the items that have no bytes.
-            if listsItems { target.lackingInodes = .max }
         case .runningBuilds:
             target.lacking = max(0, bytes.freeAtHigh - disk.freeBytes)
             target.lackingInodes = disk.mayLackInodes ? inodes.freeAtHigh - disk.freeInodes : 0
@@ -93,7 +97,7 @@ package struct CleaningReport: Hashable, Sendable {
     /// On request: the items before the cleaning, without those that are attached to others, and the names of all that went.
     package internal(set) var items: [StoredItem]?
     package private(set) var freedNames: Set<ItemName> = []
-    /// Bytes that stay, by the reason.
+    /// Bytes that stay, by the reason. An eviction that has met its target gives at most those of roots.
     package internal(set) var kept: [KeepReason: Int64] = [:]
     /// The number of planned items that stayed because they came into use meanwhile.
     package internal(set) var skippedCount = 0
@@ -101,6 +105,8 @@ package struct CleaningReport: Hashable, Sendable {
     package internal(set) var shortfall: Int64 = 0
     /// Bytes of all items before.
     package internal(set) var bytesBefore: Int64 = 0
+    /// Bytes of the store that belong to no item, such as the index.
+    var overheadBytes: Int64 = 0
     /// Bytes that are free on the file system afterwards.
     package internal(set) var available: Int64 = 0
     /// With fewer free inodes the next eviction is due.
@@ -109,6 +115,9 @@ package struct CleaningReport: Hashable, Sendable {
     package internal(set) var failures: [String] = []
 
     package var freedBytes: Int64 { freed.values.reduce(0) { $0 + $1.byteCount } }
+
+    /// The bytes of the whole store afterwards.
+    package var storeBytes: Int64 { bytesBefore - freedBytes + overheadBytes }
 
     /// The most failures that a report keeps.
     private static let failuresMax = 16

@@ -49,11 +49,10 @@ enum PinnedItems {
         return pinned
     }
 
-    /// Whether the store is in use, and only by processes that hold all they need. Recent use is then no reason to keep
-    /// an item.
+    /// Whether all processes that use the store, if any, hold all that they need. Recent use is then no reason to keep an
+    /// item.
     static func areComplete(in root: FilePath, without own: WorkArea?) throws -> Bool {
-        let others = try areas(in: root).filter { $0 != own?.path }
-        return !others.isEmpty && others.allSatisfy { Disk.status($0.appending(Pins.completeName)) != nil }
+        try areas(in: root).allSatisfy { $0 == own?.path || Disk.status($0.appending(Pins.completeName)) != nil }
     }
 
     private static func areas(in root: FilePath) throws -> [FilePath] {

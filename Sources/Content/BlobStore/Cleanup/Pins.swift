@@ -5,7 +5,8 @@ import Synchronization
 import SystemPackage
 
 /// Pins are lines in a file of the process's work area. They are written under a shared lock, and a cleaner reads them
-/// and deletes under the exclusive one. So an item that exists after it was pinned stays.
+/// and deletes under the exclusive one. So an item that exists after it was pinned stays. They are not in the index,
+/// because they must outlive its loss, and must end without a write to a full disk.
 package final class Pins: Sendable {
     private struct State {
         /// Chains of stages ask for the same layers again and again: these are looked up by their digests.
@@ -20,7 +21,7 @@ package final class Pins: Sendable {
 
     private let root: FilePath
     private let work: WorkArea
-    private let blobs: BlobDirectory
+    private let events: EventLog
     private let state = Mutex(State())
     let owned = OwnedLeases()
 
@@ -37,10 +38,10 @@ package final class Pins: Sendable {
     /// Bytes of one process's file that are read.
     static let fileBytesMax = 256 << 20
 
-    init(root: FilePath, work: WorkArea, blobs: BlobDirectory) {
+    init(root: FilePath, work: WorkArea, events: EventLog) {
         self.root = root
         self.work = work
-        self.blobs = blobs
+        self.events = events
     }
 
     /// The lock of all pins of a store.
@@ -82,18 +83,7 @@ package final class Pins: Sendable {
             try shorten(&state, now)
             return names
         }
-        setTimesOfUse(leased)
-    }
-
-    private func setTimesOfUse(_ items: some Sequence<ItemName>) {
-        let places = StorePlaces(root: root)
-        for item in items {
-            if item.kind == .blob, let digest = BlobDigest(hex: item.text) {
-                blobs.noteUse(digest)
-            } else if let marker = places.marker(of: item) {
-                Disk.noteUse(marker)
-            }
-        }
+        events.note(.used, leased)
     }
 
     /// Forgets the leases of evicted items, so that the table does not outgrow the store.
@@ -118,7 +108,9 @@ package final class Pins: Sendable {
     package func withBuildScope<Value>(_ body: () async throws -> Value) async rethrows -> Value {
         let scope = PinScope(owner: nil, isWholeBuild: true)
         defer {
-            setTimesOfUse(scope.names)
+            events.note(.used, scope.names)
+            // A cleaner that no longer finds the holds must find the uses.
+            try? events.flush()
             scope.end()
             try? settle()
         }
@@ -132,8 +124,7 @@ package final class Pins: Sendable {
     package func noteUse(layers: [BlobDigest] = [], _ others: [ItemName]) {
         if let scope = PinScope.current, scope.isWholeBuild { try? scope.hold(layers, others, in: self) }
         guard let owner = PinScope.current?.owner else { return }
-        let new = owned.add(layers, others, to: owner)
-        setTimesOfUse(new)
+        events.note(.used, owned.add(layers, others, to: owner))
     }
 
     /// Gives whether the items need a lease as well.

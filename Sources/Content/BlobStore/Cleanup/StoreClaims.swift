@@ -18,6 +18,7 @@ package struct StoreClaim: Sendable {
     /// - Parameters:
     ///   - name: unique among all claims.
     ///   - lastUse: Unix seconds.
+    ///   - needs: the first is the item whose uses are those of the claim, such as its manifest.
     package init(_ name: String, _ standing: Standing, lastUse: Int64, needs: [ItemName]) {
         let name = ItemName(standing == .memory ? .memory : .image, name)
         item = StoredItem(name, byteCount: 0, lastUse: lastUse, needs: needs)

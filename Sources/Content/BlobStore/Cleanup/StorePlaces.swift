@@ -1,5 +1,7 @@
 // Maps the items of a store to their paths.
 import Digests
+import Glibc
+import Linux
 import SystemPackage
 
 /// This also decides which names are items at all. A name that weft would not give has no path, so no cleaner touches
@@ -13,13 +15,12 @@ struct StorePlaces: Sendable {
 
     func folder(of kind: ItemKind) -> FilePath? {
         switch kind {
-        case .step: root.appending("steps")
         case .layer, .flattened: root.appending("layers")
         case .blob: root.appending("blobs").appending("sha256")
         case .partial: root.appending("partial")
         case .cache: root.appending("caches")
         case .context, .clone: root
-        case .memory, .image: nil
+        case .step, .memory, .image: nil
         }
     }
 
@@ -29,7 +30,33 @@ struct StorePlaces: Sendable {
         return folder(of: item.kind)?.appending(item.text)
     }
 
-    /// The file whose time is the item's last use.
+    /// Returns nil if the item is absent, or if something of another type has its name.
+    func status(of item: ItemName) -> stat? {
+        guard Self.isName(item), let folder = folder(of: item.kind), let status = Disk.status(of: item.text, in: folder)
+        else { return nil }
+        switch item.kind {
+        case .blob, .partial: return Disk.isRegular(status) ? status : nil
+        case .context: return Disk.isRegular(status) || Disk.isDirectory(status) ? status : nil
+        default: return Disk.isDirectory(status) ? status : nil
+        }
+    }
+
+    /// Passes the names in the directories of `kind` to `body`, some hundred at a time.
+    func list(_ kind: ItemKind, _ body: ([ItemName]) throws -> Void) throws {
+        guard let folder = folder(of: kind) else { return }
+        let reader = DirectoryReader()
+        for prefix in folder == root ? InputCopies.directories(of: kind, in: root).map({ $0 + "/" }) : [""] {
+            // A directory may be absent, and a work area may go while it is listed.
+            guard let directory = try? Kernel.openDirectory(FileName("\(folder)/\(prefix).")) else { continue }
+            while let entries = try? reader.next(in: directory) {
+                try body(
+                    entries.map { ItemName(kind, prefix + String(decoding: $0.name, as: UTF8.self)) }.filter(
+                        Self.isName))
+            }
+        }
+    }
+
+    /// The file whose time changes with a directory's contents.
     func marker(of item: ItemName) -> FilePath? {
         guard let path = path(of: item) else { return nil }
         switch item.kind {
@@ -43,12 +70,11 @@ struct StorePlaces: Sendable {
     /// Whether weft gives such names. Nothing with another name is deleted.
     static func isName(_ item: ItemName) -> Bool {
         switch item.kind {
-        case .step: StageDigest(item.text)?.hex == item.text
         case .layer, .blob, .partial: BlobDigest(hex: item.text) != nil
         case .flattened: isFlat(item.text)
         case .cache: isCache(item.text)
         case .context, .clone: InputCopies.isName(item)
-        case .memory, .image: true
+        case .step, .memory, .image: false
         }
     }
 

@@ -170,6 +170,8 @@ package final class StoreEvictor: Sendable {
                 } while (try? await Task.sleep(for: state.withLock { $0.sampleInterval })) != nil
             }
             for await _ in wakeups.stream where !Task.isCancelled {
+                // A cleanup in another process goes by the uses in the index.
+                await withTaskExecutorPreference(thread) { await flushEvents() }
                 guard let eviction = startRun() else { continue }
                 await withTaskExecutorPreference(thread) { await evict(eviction) }
                 // Requests that come meanwhile share the next run.
@@ -177,6 +179,8 @@ package final class StoreEvictor: Sendable {
             }
         }
     }
+
+    @concurrent private func flushEvents() async { try? store.events.flush() }
 
     /// Nil when none is due.
     private func startRun() -> CleaningRequest.Eviction? {
@@ -222,7 +226,7 @@ package final class StoreEvictor: Sendable {
         let disk = store.space
         // Another process is cleaning the store.
         guard let report else { return EvictionSchedule.Outcome(disk: disk, freeBytesAtHigh: .max, mayRecover: true) }
-        let size = report.bytesBefore - report.freedBytes
+        let size = report.storeBytes
         state.withLock { state in
             state.statistics.storeBytes = size
             if !report.freed.isEmpty { state.statistics.evictions += 1 }

@@ -91,8 +91,6 @@ package struct LayerCheck {
         // The layer's lock is not taken, because the caller may hold it. At worst the record loses a blob's digest. If
         // the disk is full, the layer is checked again next time.
         try? layers.change(diffID) { $0.unsyncedIn = nil }
-        // The directory is touched because a `StoreWatch` sees no change inside it.
-        Disk.noteUse(layers.folder(of: diffID))
         return true
     }
 

@@ -40,6 +40,7 @@ struct LayerRepair {
         // The files are synced first, because the record may already say that the layer is synced.
         try Directory(fresh.files).syncFileSystem()
         if try Disk.placeDirectory(fresh.files, at: files) { try mark.renew(in: layers.work) }
+        layers.noteChange(of: diffID)
     }
 
     /// Makes the layer absent, unless it has a list. Its files may be mounted, so they stay until its directory is
@@ -47,6 +48,7 @@ struct LayerRepair {
     func setFilesAside() throws {
         if Disk.isDirectory(files) { try Disk.rename(files, to: folder.appending(Self.asidePrefix + Random.name())) }
         layers.seen[diffID] = nil
+        layers.noteChange(of: diffID)
     }
 
     /// Moves the files that were set aside into the directory that replaces the layer's: a step may have them mounted.
@@ -78,6 +80,7 @@ struct LayerRepair {
         try Directory(fresh.files).syncFileSystem()
         try setFilesAside()
         try Disk.rename(fresh.files, to: files)
+        layers.noteChange(of: diffID)
         try mark.renew(in: layers.work)
     }
 }

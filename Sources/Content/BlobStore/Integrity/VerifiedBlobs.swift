@@ -43,11 +43,6 @@ final class VerifiedBlobs: Sendable {
     func insert(_ digest: BlobDigest, _ status: stat?) {
         guard let status else { return }
         versions.withLock { $0[digest] = Version(status) }
-        record(digest, status)
-    }
-
-    /// Writes only the record that all processes read.
-    func record(_ digest: BlobDigest, _ status: stat) {
         if status.st_size >= Self.recordedBytesMin { _ = try? records.update(digest) { _ in Version(status).text } }
     }
 }

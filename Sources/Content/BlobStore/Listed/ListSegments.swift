@@ -12,18 +12,15 @@ struct ListSegments {
 
     private let path: FilePath
     private let work: WorkArea
+    private let events: EventLog
 
     init(of layers: LayerDirectory) {
         path = layers.storeRoot.appending(Self.directoryName)
         work = layers.work
+        events = layers.events
     }
 
     static func item(_ digest: BlobDigest) -> ItemName { ItemName(.context, directoryName + "/" + digest.hex) }
-
-    var items: [ItemName] {
-        let names = (try? Directory(path).names()) ?? []
-        return names.compactMap { BlobDigest(hex: String(decoding: $0, as: UTF8.self)) }.map(Self.item)
-    }
 
     /// Nil for a segment that is missing or damaged.
     func read(_ digest: BlobDigest) throws -> [UInt8]? {
@@ -36,6 +33,7 @@ struct ListSegments {
         guard try read(digest) == nil else { return }
         try Disk.makeDirectory(path)
         try Disk.replace(path.appending(digest.hex), with: segment, draft: work.temporaryPath("segment"))
+        events.note(.changed, [Self.item(digest)])
     }
 
     /// Empty for an item that is no segment.

@@ -26,7 +26,8 @@ package struct ListedLayerDraft {
         segments = parts.map { BlobDigest(of: $0) }
         hold = try layers.pins.hold(segments.map(ListSegments.item), settlingOnRelease: true)
         for (part, digest) in zip(parts, segments) { try ListSegments(of: layers).add(part, as: digest) }
-        // A cleaner deletes in batches, and looks for new segments before each. This waits for one that began earlier.
+        // A cleaner deletes in batches, and reads the new events before each. This waits for one that began earlier.
+        try layers.events.flush()
         try layers.pins.waitForCleaners()
     }
 

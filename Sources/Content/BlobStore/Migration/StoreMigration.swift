@@ -15,7 +15,8 @@ final class StoreMigration {
             try UnversionedRecords(store: $0).migrate()
             try UnversionedRegistry(store: $0).migrate()
             try UnversionedLayers(layers: $0.layers).migrate()
-        }
+        },
+        { try FileRecords(store: $0).migrate() },
     ]
     /// A process that is ending may still hold its work area for so long.
     private static let exitTime = Duration.seconds(1)

@@ -6,7 +6,7 @@ package import SystemPackage
 /// release up to 0.4.0 wrote it.
 package enum StoreVersion {
     /// A change to a stored format raises this, and adds a step to `StoreMigration`.
-    static let current = 1
+    static let current = 2
     static let fileName = "store-version"
     private static let bytesMax = 32
 

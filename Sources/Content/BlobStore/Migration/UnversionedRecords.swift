@@ -3,13 +3,14 @@ import Digests
 import Images
 import Layers
 import Linux
+import SQLite
 import SystemPackage
 import Wire
 
 /// The records are edited as bytes, because the types that read them move on to later versions. A damaged record is
 /// left alone, and counts as absent as before.
 struct UnversionedRecords {
-    /// Each image takes a record of `Store.imageTimes` for each of its layers, and those are limited.
+    /// Each image takes a record of image times for each of its layers, and those are limited.
     private static let imagesMax = 256
 
     let store: Store
@@ -81,9 +82,10 @@ struct UnversionedRecords {
             let layers = lines.filter { $0.hasPrefix("layer ") }.map { $0.dropFirst("layer ".count) }
             for baseCount in 0...layers.count {
                 let key = BlobDigest(of: Array(([name[0]] + layers[baseCount...]).joined(separator: " ").utf8))
-                try store.imageTimes.update(key) { $0 ?? "\(name[1]) \(manifest.last ?? "")" }
+                try store.records(.imageTimes).update(key) { $0 ?? "\(name[1]) \(manifest.last ?? "")" }
             }
         }
+        try store.index.read { try $0.execute("PRAGMA wal_checkpoint") }
         try TreeRemoval.remove(repo)
     }
 

@@ -120,7 +120,7 @@ final class TreeMirror: Sendable {
         let lost = difference.replaced.reduce(0) {
             $0 + ((try? Kernel.status(FileName(bytes: $1), at: root))?.size ?? 0)
         }
-        return lost >= Self.keptBytesMin && lost * 2 > TreeUsages.walk(files).bytes
+        return lost >= Self.keptBytesMin && lost * 2 > DiskUsage(of: files).bytes
     }
 
     /// All these paths are in the old manifest, which was written, so none leads through a link or out of the mirror.

@@ -43,7 +43,7 @@ package struct TreeMirrors {
         let files = try write(tree, in: scratch)
         guard canShare,
             tree.manifest.entries.count >= ListedLayerDraft.entriesMin
-                || TreeUsages.walk(files).bytes >= ListedLayerDraft.bytesMin
+                || DiskUsage(of: files).bytes >= ListedLayerDraft.bytesMin
         else { return (files, nil) }
         let mirror = try adopt(scratch, as: version)
         return (mirror.files, mirror)

@@ -138,9 +138,7 @@ package struct ProjectImages: Sendable {
         if !isTarOfLayer, let size = try store.blobs.verifiedSize(layer.digest, inProcess: true) {
             return Descriptor(mediaType: layer.mediaType, digest: layer.digest, size: size)
         }
-        let blob = try compressed(diffID)
-        return Descriptor(
-            mediaType: try store.blobs.format(of: blob.digest).mediaType, digest: blob.digest, size: blob.byteCount)
+        return try compressed(diffID).descriptor(in: store)
     }
 
     private func compressed(_ diffID: BlobDigest) throws -> CompressedBlob {

@@ -117,7 +117,7 @@ package final class RegistryClaims: StoreClaims {
         guard there.contains(image.manifest) else { return nil }
         let claim = StoreClaim(
             "registry/\(image.repo)@\(image.manifest)", .memory, lastUse: lastUse(of: image.manifest, folder),
-            needs: there.map(ItemName.blob))
+            needs: ([image.manifest] + there.subtracting([image.manifest])).map(ItemName.blob))
         loose.withLock { $0[claim.item.name] = image }
         return claim
     }

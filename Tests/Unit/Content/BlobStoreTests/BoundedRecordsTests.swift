@@ -1,48 +1,44 @@
-// Records in a directory that limits its own size.
+// Records that limit their own number.
 import Digests
 import Foundation
-import SystemPackage
-import TestSupport
 import Testing
 
 @testable import BlobStore
 
-@Suite final class `Bounded records` {
-    private let root = TemporaryPath.unique()
+@Suite struct `Bounded records` {
+    private let scratch: Scratch
     private let records: BoundedRecords
-    private let store: Store
 
     init() throws {
-        store = try Store(root: FilePath(root), layers: .packed)
-        records = store.imageTimes
+        scratch = try Scratch()
+        records = scratch.store.records(.durations)
     }
 
-    deinit { try? FileManager.default.removeItem(atPath: root) }
+    private func key(_ number: Int) -> BlobDigest { BlobDigest(of: Array("\(number)".utf8)) }
 
-    private func key(_ number: Int) throws -> BlobDigest {
-        try #require(BlobDigest(hex: String(format: "%064d", number)))
-    }
-    private func path(_ number: Int) throws -> String { "\(root)/image-times/00/\(try key(number).hex)" }
-
-    @Test func `drop the one that was used least recently`() throws {
-        let limit = BoundedRecords.recordsPerDirectoryMax
-        for number in 0..<limit {
+    @Test func `drop those that were used least recently, and no other kind's`() throws {
+        let kept = Int(BoundedRecords.Kind.durations.keptCount)
+        try scratch.store.records(.imageTimes).update(key(1)) { _ in "time" }
+        for number in 0...2 * kept {
             try records.update(key(number)) { _ in "\(number)" }
-            try FileManager.default.setAttributes(
-                [.modificationDate: Date(timeIntervalSince1970: Double(1_000 + number))], ofItemAtPath: path(number))
+            if number == kept + 1 { #expect(records.text(for: key(0)) == "0") }
         }
-        #expect(try records.text(for: key(0)) == "0")
-        try records.update(key(limit)) { _ in "new" }
-        #expect(try (0...limit).filter { try records.text(for: key($0)) == nil } == [1])
+        #expect([0, 1, 2, 2 * kept].map { records.text(for: key($0)) != nil } == [true, false, true, true])
+        #expect(scratch.store.records(.imageTimes).text(for: key(1)) == "time")
     }
 
-    @Test func `lose no concurrent update, and replace a damaged record`() throws {
-        let key = try key(0)
-        DispatchQueue.concurrentPerform(iterations: 8) { [records] _ in
-            _ = try? records.update(key) { ($0 ?? "") + "x" }
+    @Test func `lose no other record to the changes of one`() throws {
+        for number in 0...2 * BoundedRecords.Kind.durations.keptCount {
+            try records.update(key(number == 0 ? 0 : 1)) { _ in "\(number)" }
         }
+        #expect(records.text(for: key(0)) == "0")
+    }
+
+    @Test func `lose no concurrent update of any process, and replace a damaged record`() throws {
+        let (key, both) = (key(0), [records, try Store(root: scratch.store.root).records(.durations)])
+        DispatchQueue.concurrentPerform(iterations: 8) { _ = try? both[$0 % 2].update(key) { ($0 ?? "") + "x" } }
         #expect(records.text(for: key) == "xxxxxxxx")
-        try Data("torn".utf8).write(to: URL(filePath: path(0)))
+        try scratch.store.execute("UPDATE records SET body = x'78'")
         #expect(try records.update(key) { $0 ?? "fresh" } == "fresh")
     }
 }

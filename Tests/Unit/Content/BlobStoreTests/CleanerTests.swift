@@ -53,14 +53,13 @@ private struct OldStore {
 
     func blob(_ text: String, age: Int64 = 0) throws -> BlobDigest {
         let digest = try store.blobs.write { try $0.append(Array(text.utf8)) }.digest
-        try setAge(store.blobs.path(of: digest), age)
+        try store.use(.blob(digest), secondsAgo: age)
         return digest
     }
 
     /// Without a lease: as another process made it that has ended.
     func layer(_ text: String, age: Int64 = 0) throws -> BlobDigest {
         let other = try Store(root: store.root)
-        defer { try? other.close() }
         let name = "upper-\(UInt64.random(in: .min ... .max))"
         let summary = try scratch.makeUpper(name, ["file": text])
         let folder = scratch["layer-" + name]
@@ -68,22 +67,16 @@ private struct OldStore {
         try FileManager.default.moveItem(
             atPath: scratch[name].string, toPath: folder.appending(LayerDirectory.filesName).string)
         try other.layers.adopt(folder, summary)
-        let path = store.layers.path.appending(summary.diffID.hex)
-        try setAge(path.appending(LayerDirectory.recordName), age)
+        try other.close()
+        try store.use(.layer(summary.diffID), secondsAgo: age)
         return summary.diffID
     }
 
     func step(_ number: String, _ layer: BlobDigest?, age: Int64 = 0) throws -> StageDigest {
         let digest = StageDigest(of: [number])
         try store.steps.write(digest, Array((layer?.hex ?? "").utf8))
-        try setAge(store.steps.path.appending(digest.hex), age)
+        try store.use(ItemName(.step, digest.hex), secondsAgo: age)
         return digest
-    }
-
-    /// Seconds before now.
-    func setAge(_ path: FilePath, _ age: Int64) throws {
-        try FileManager.default.setAttributes(
-            [.modificationDate: Date(timeIntervalSince1970: Double(UnixTime.seconds - age))], ofItemAtPath: path.string)
     }
 
     func trash() throws -> [String] { try scratch.names(scratch["store/trash"]) }
@@ -94,9 +87,9 @@ private struct OldStore {
         let old = try OldStore()
         let (first, second) = (try old.layer("first", age: 2_000), try old.layer("second", age: 1_000))
         let steps = (try old.step("1", first, age: 1_500), try old.step("2", second))
-        let size = old.store.layers.record(of: first)?.byteCount ?? 0
-        let all = try old.clean(CleaningRequest(isDryRun: true)).bytesBefore
-        let report = try old.clean(CleaningRequest(budget: all - size))
+        let before = try old.clean(CleaningRequest(isDryRun: true))
+        let all = before.bytesBefore
+        let report = try old.clean(CleaningRequest(budget: before.storeBytes - 1_000))
         #expect(!old.store.layers.contains(first) && old.store.layers.contains(second))
         #expect(old.store.steps.read(steps.0) == nil && old.store.steps.read(steps.1) != nil)
         #expect(report.freed[.layer]?.count == 1 && report.freed[.step]?.count == 1)
@@ -126,10 +119,10 @@ private struct OldStore {
         let (pinned, read, free) = (try old.blob("pinned"), try old.blob("read", age: 500), try old.blob("free"))
         var hold: PinHold?
         let report = try old.cleanAll {
-            // The first step comes after the choice, and before anything goes.
-            guard hold == nil else { return }
+            guard hold == nil, try old.store.hasMeasured(3) else { return }
             hold = try other.pins.hold([.blob(pinned)])
             try other.blobs.open(read).close()
+            try other.events.flush()
         }
         #expect(old.store.blobs.contains(pinned) && old.store.blobs.contains(read))
         #expect(!old.store.blobs.contains(free) && report.skippedCount == 2)
@@ -148,8 +141,57 @@ private struct OldStore {
     @Test func `leaves alone what was used a moment ago`() throws {
         let old = try OldStore()
         let blob = try old.blob("fresh", age: -3_500)
+        let other = try Store(root: old.store.root)
         #expect(try old.cleanAll().kept[.recent] != nil)
         #expect(old.store.blobs.contains(blob))
+        try other.close()
+        #expect(try old.cleanAll().freed[.blob]?.count == 1, "no process is left that could rely on it")
+    }
+
+    @Test func `goes by the order of uses, whatever the clock said`() throws {
+        let old = try OldStore()
+        let other = try Store(root: old.store.root)
+        let blobs = try [-400 * 86_400, 5_000, -86_400, 9_000].map { try old.blob("at \($0)", age: $0) }
+        for count in 1...blobs.count {
+            let size = try old.clean(CleaningRequest(isDryRun: true)).storeBytes
+            _ = try old.clean(CleaningRequest(budget: size - 1))
+            #expect(blobs.filter(old.store.blobs.contains) == Array(blobs[count...]))
+        }
+        try other.close()
+    }
+
+    @Test func `counts the blocks and inodes of small files, and not the holes of large ones`() throws {
+        let old = try OldStore()
+        let small = try old.scratch.adopt(Dictionary(uniqueKeysWithValues: (0..<50).map { ("d\($0)/f", "1") })).diffID
+        let folder = old.store.layers.folder(of: small).string
+        try run("/bin/sh", "-c", "truncate -s 1G $0/fs/hole; echo 1 > $0/fs/$(printf 'a\\377')", folder)
+        let used = try ["-B1", "--inodes"].map { try run("/usr/bin/du", "-s", $0, folder).prefix(while: \.isNumber) }
+        _ = try old.clean(CleaningRequest(isDryRun: true))
+        let total = try #require(try IndexedItems(old.store.index).totals()[.layer])
+        #expect([total.bytes, total.inodes] == used.map { Int64($0) })
+    }
+
+    @Test func `keeps an image whose index is lost or damaged at any moment`() throws {
+        for damage in ["DROP TABLE needs", "UPDATE items SET referrers = 0", ""] {
+            var (moment, hasDamaged) = (0, true)
+            while hasDamaged {
+                let old = try OldStore()
+                let (kept, manifest) = (try old.layer("kept"), try old.blob("manifest"))
+                _ = try old.step("1", old.layer("other"))
+                old.images.add("image", needs: [.blob(manifest), .layer(kept)])
+                var count = 0
+                _ = try old.cleanAll {
+                    defer { count += 1 }
+                    guard count == moment else { return }
+                    try damage.isEmpty ? TreeRemoval.remove(old.scratch["store/index"]) : old.store.execute(damage)
+                }
+                hasDamaged = count > moment
+                _ = try old.cleanAll()
+                #expect(try old.scratch.names(old.store.layers.path) == [kept.hex], "\(damage) at \(moment)")
+                #expect(old.store.blobs.contains(manifest), "\(damage) at \(moment)")
+                moment += 2
+            }
+        }
     }
 
     @Test func `takes by age where there is room`() throws {

@@ -25,18 +25,6 @@ private func disk(free: Int64) -> DiskSpace { DiskSpace(totalBytes: 1 << 50, fre
         #expect(marks.excess(free: 400, incoming: 350) == 450)
         #expect(marks.excess(free: 400, incoming: 1_101) == 0)
     }
-
-    @Test func `of inodes select items that take no bytes`() {
-        let items = (0..<4).map { number in
-            var item = StoredItem(ItemName(.layer, "\(number)"), byteCount: 0, lastUse: Int64(number))
-            item.inodeCount = 100
-            return item
-        }
-        var target = CleaningTarget()
-        target.lackingInodes = 150
-        let plan = CleaningPlan(of: items, keeping: [:], target: target, now: 10_000)
-        #expect(plan.groups.flatMap(\.items).map(\.name.text) == ["0", "1"])
-    }
 }
 
 @Suite struct `An eviction schedule` {
@@ -151,6 +139,42 @@ private func disk(free: Int64) -> DiskSpace { DiskSpace(totalBytes: 1 << 50, fre
         let layer = try scratch.adopt(["a": "1"]).diffID
         try evict(Store(root: scratch.store.root), .everything)
         #expect(scratch.store.layers.contains(layer))
+    }
+
+    @Test func `finds what a killed process left without events, and looks at no other blob`() throws {
+        let scratch = try Scratch()
+        let (store, cleaner) = (scratch.store, StoreCleaner(scratch.store, owners: []) { _ in [] })
+        var request = CleaningRequest()
+        request.eviction = .watermarks(incoming: 0)
+        func size() throws -> Int64? { try cleaner.clean(request)?.bytesBefore }
+        #expect(try size() == 0)
+        var killed: Store? = try Store(root: store.root)
+        try killed?.blobs.write { try $0.append([UInt8](repeating: 1, count: 1 << 16)) }
+        killed = nil
+        #expect(try size() == 0)
+        for area in try store.reapDead() { try area.remove() }
+        #expect(try size() == 1 << 16)
+    }
+
+    @Test func `frees a disk that has no block left for its index`() async {
+        await #expect(processExitsWith: .success) {
+            try FullDisk.withSmallDisk { disk in
+                let store = try Store(root: disk.appending("store"))
+                let blobs = try (0..<UInt8(200)).map { byte in
+                    try store.blobs.write { try $0.append([UInt8](repeating: byte, count: 8_192)) }.digest
+                }
+                try store.events.flush()
+                let hold = try store.pins.hold([.blob(blobs[0])])
+                _ = try? run("/bin/sh", "-c", "cat /dev/zero > $0/other 2>/dev/null", disk.string)
+                #expect(store.freeBytes == 0)
+                var request = CleaningRequest(reserve: 1 << 20, recentSeconds: 0)
+                request.eviction = .watermarks(incoming: 0)
+                _ = try StoreCleaner(store, owners: []) { _ in [] }.clean(request)
+                #expect(store.freeBytes >= 1 << 20)
+                #expect([0, 1, 199].map { store.blobs.contains(blobs[$0]) } == [true, false, true])
+                withExtendedLifetime(hold) {}
+            }
+        }
     }
 
     @Test func `takes the records of steps without a layer`() throws {

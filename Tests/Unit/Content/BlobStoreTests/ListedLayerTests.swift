@@ -58,7 +58,7 @@ import Testing
         let before = try scratch.stored()
         try add("echo new > a/2", at: 9)
         let added = Set(try scratch.stored()).subtracting(before).map { $0.split(separator: "/")[1] }.sorted()
-        #expect(added.filter { $0 != "layers" } == ["blobs", "file-lists", "similar-trees"])
+        #expect(added.filter { $0 != "layers" } == ["blobs", "file-lists"])
     }
 
     @Test func `is found by an equal list, whose contents are not read again`() throws {
@@ -164,8 +164,8 @@ import Testing
         #expect(try ListedLayer(kept, in: layers)?.digest(times: .kept) {} == kept)
         _ = consume hold
         try clean()
-        // Only the records under the keys of the two lists stay. Such records limit their own number.
-        #expect(try scratch.stored().map { $0.split(separator: "/")[1] } == ["similar-trees", "similar-trees"])
+        let left = try scratch.stored()
+        #expect(left == [])
     }
 
     @Test func `keeps its contents when it is drafted after a cleaner has made its plan`() throws {
@@ -176,9 +176,8 @@ import Testing
         let moved = try #require(LayerList(entries.filter { $0.depth == 0 && $0.content != nil }))
         var kept: [Any] = []
         let cleaner = StoreCleaner(scratch.store, owners: []) { _ in nil }
-        // The first checkpoint comes after the plan.
         _ = try cleaner.clean(CleaningRequest(budget: 0), now: UnixTime.seconds + 3_600) {
-            if kept.isEmpty { kept = [try ListedLayerDraft(moved, in: layers)] }
+            if kept.isEmpty, try scratch.store.hasMeasured(3) { kept = [try ListedLayerDraft(moved, in: layers)] }
         }
         #expect(try !layers.contains(layer) && (kept[0] as? ListedLayerDraft)?.finish(expecting: nil) != nil)
     }

@@ -44,15 +44,15 @@ import Testing
     // MARK: Versions
 
     @Test func `is silent for a new and a current store, and logs one line for an older one`() throws {
-        #expect(try scratch.text(root.appending("store-version")) == "1\n")
+        #expect(try scratch.text(root.appending("store-version")) == "2\n")
         #expect(scratch.log.lines.withLock { $0 } == [])
         try migrated()
-        #expect(scratch.log.lines.withLock { $0 } == ["migrating the store \(root) from version 0 to 1"])
-        #expect(try scratch.text(root.appending("store-version")) == "1\n")
+        #expect(scratch.log.lines.withLock { $0 } == ["migrating the store \(root) from version 0 to 2"])
+        #expect(try scratch.text(root.appending("store-version")) == "2\n")
     }
 
     @Test(arguments: [
-        ("2\n", "has version 2"), ("", "holds no version"), ("0\n", "holds no version"), ("one", "holds no version"),
+        ("3\n", "has version 3"), ("", "holds no version"), ("0\n", "holds no version"), ("one", "holds no version"),
         (String(repeating: "1", count: 99), "has 99 bytes"),
     ])
     func `refuses a version that it does not know, and writes nothing`(text: String, reason: String) throws {
@@ -106,14 +106,35 @@ import Testing
 
     @Test func `gives steps a line of details, and keeps their last use`() throws {
         let keys = [StageDigest(of: ["a"]), StageDigest(of: ["b"])]
-        try scratch.store.steps.write(keys[0], Array("empty any".utf8))
-        try scratch.store.steps.write(keys[1], Array("details created 7\nempty any".utf8))
-        let path = root.appending("steps/" + keys[0].hex)
-        try run("/usr/bin/touch", "-d", "@5", path.string)
+        try write("empty any", kind: "step", version: 1, to: "steps/" + keys[0].hex)
+        try write("details created 7\nempty any", kind: "step", version: 1, to: "steps/" + keys[1].hex)
+        try run("/usr/bin/touch", "-d", "@5", root.appending("steps/" + keys[0].hex).string)
         let store = try migratedTwice()
-        #expect(Disk.modified(path) == 5)
+        #expect(try IndexedItems(store.index).find(ItemName(.step, keys[0].hex))?.lastUse == 5)
         #expect(store.steps.read(keys[0]) == Array("details\nempty any".utf8))
         #expect(store.steps.read(keys[1]) == Array("details created 7\nempty any".utf8))
+    }
+
+    @Test func `moves the records that were files into the index, without the damaged ones`() throws {
+        let (key, other) = (Self.digest, BlobDigest(of: [2]))
+        let sealed: [BoundedRecords.Kind: String] = [
+            .imageTimes: "image-time", .pushedLayers: "pushed-layer", .loadedBlobs: "loaded-blob",
+            .similarTrees: "similar", .verifiedBlobs: "verified-blob",
+        ]
+        for (kind, header) in sealed {
+            try write("text", kind: header, version: 1, to: "\(kind.rawValue)/4b/\(key.hex)")
+            try scratch.write("store/\(kind.rawValue)/db/\(other.hex)", "torn")
+        }
+        for name in ["mesh-durations/" + key.hex, "durations/shop"] { try scratch.write("store/" + name, "text") }
+        try scratch.write("store/mesh-fingerprints/" + other.hex, String(repeating: "torn", count: 10))
+        let text = Array("text".utf8)
+        try Disk.write(BlobDigest(of: text).rawBytes + text, to: root.appending("mesh-fingerprints/" + key.hex))
+        let store = try migratedTwice()
+        for kind in BoundedRecords.Kind.allCases {
+            let keys = [kind == .durations ? BlobDigest(of: Array("shop".utf8)) : key, other]
+            #expect(keys.map(store.records(kind).text) == ["text", nil], "\(kind)")
+        }
+        #expect(try scratch.stored() == [])
     }
 
     @Test func `takes the sign from the size of a zstd blob`() throws {
@@ -137,7 +158,9 @@ import Testing
             _ = try scratch.store.tags.create(tag, of: "docker_build", Array("manifest m\nlayer x\nlayer y".utf8))
         }
         let store = try migratedTwice()
-        let times = ["ab x y", "ab y", "ab x"].map { store.imageTimes.text(for: BlobDigest(of: Array($0.utf8))) }
+        let times = ["ab x y", "ab y", "ab x"].map {
+            store.records(.imageTimes).text(for: BlobDigest(of: Array($0.utf8)))
+        }
         #expect(times == ["2 m", "2 m", nil])
         #expect(try store.tags.projects() == [])
     }

@@ -61,8 +61,8 @@ import Testing
     @Test func `keep their blobs from garbage collection`() throws {
         let (layer, blob) = try blob(["f": "1"])
         try thin.layers.add(blob.digest, expecting: layer.diffID)
-        let items = try StoreInventory(store: scratch.store, layersOfStep: { _ in nil }, kinds: []).items()
-        #expect(items.first { $0.name == .layer(layer.diffID) }?.needs == [ItemName(.blob, blob.digest.hex)])
+        let item = StoredItem(.layer(layer.diffID), byteCount: 0, lastUse: 0)
+        #expect(try ItemProbe(store: scratch.store) { _ in nil }.needs(of: item) == [.blob(blob.digest)])
     }
 
     @Test func `differ as their files do`() throws {

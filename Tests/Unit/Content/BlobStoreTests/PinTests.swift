@@ -3,6 +3,7 @@ import Digests
 import Foundation
 import Glibc
 import Layers
+import Linux
 import SystemPackage
 import TestSupport
 import Testing
@@ -184,24 +185,18 @@ extension Store {
             [.modificationDate: Date(timeIntervalSince1970: Double(UnixTime.seconds - age))], ofItemAtPath: path.string)
     }
 
-    @Test func `of blobs and steps set the time of their files, now and then`() throws {
+    @Test func `of manifests set the time of their files, now and then`() throws {
         let scratch = try Scratch()
-        let store = scratch.store
-        let (blob, step) = (try store.blob("a"), StageDigest(of: ["1"]))
-        try store.steps.write(step, [1])
-        let paths = [store.blobs.path(of: blob), store.steps.path.appending(step.hex)]
-        for (age, isNoted) in [(UseInterval.usual / 2, false), (UseInterval.usual * 2, true)] {
-            for path in paths { try setOld(path, age) }
-            try store.blobs.open(blob).close()
-            _ = store.steps.read(step)
-            for path in paths {
-                let used = UnixTime.seconds - (Disk.modified(path) ?? 0)
-                #expect((used < UseInterval.usual / 2) == isNoted, "\(path)")
-            }
+        let blobs = scratch.store.blobs
+        let blob = try scratch.store.blob("a")
+        for (age, isNoted) in [(UseInterval.manifest / 2, false), (UseInterval.manifest * 2, true)] {
+            try setOld(blobs.path(of: blob), age)
+            _ = try blobs.read(blob, atMost: 1)
+            #expect((UnixTime.seconds - (blobs.lastUse(of: blob) ?? 0) < UseInterval.manifest / 2) == isNoted)
         }
-        try setOld(paths[0], 1_000)
-        #expect(store.blobs.contains(blob))
-        #expect(UnixTime.seconds - (Disk.modified(paths[0]) ?? 0) >= 1_000, "to look is no use")
+        try setOld(blobs.path(of: blob), 1_000)
+        _ = try blobs.look(at: blob, atMost: 1)
+        #expect(UnixTime.seconds - (blobs.lastUse(of: blob) ?? 0) >= 1_000, "to look is no use")
     }
 
     @Test func `of tags are noted once a day, and looking at them is none`() throws {

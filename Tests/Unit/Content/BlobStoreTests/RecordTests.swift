@@ -20,44 +20,25 @@ import Testing
         #expect(steps.read(digest) == [])
         try steps.write(digest, [0, 10, 255])
         #expect(steps.read(digest) == [0, 10, 255])
-        #expect(try scratch.stored() == ["./steps/\(digest.hex)"])
         #expect(scratch.log.lines.withLock { $0.isEmpty })
         try steps.remove(digest)
         #expect(steps.read(digest) == nil)
     }
 
-    @Test func `damaged anywhere are absent, with a reason`() throws {
+    @Test(arguments: ["body = x'00'", "checksum = x''", "key = '\(StageDigest(of: ["b"]).hex)'"])
+    func `with a damaged column are absent, with a reason`(_ damage: String) throws {
         let scratch = try Scratch()
-        let path = scratch["store/steps/\(digest.hex)"]
         try scratch.store.steps.write(digest, Array("result".utf8))
-        let whole = Array(try Data(contentsOf: URL(filePath: path.string)))
-        for place in whole.indices {
-            var damaged = whole
-            damaged[place] ^= 1
-            for bytes in [damaged, Array(whole[..<place])] {
-                try Data(bytes).write(to: URL(filePath: path.string))
-                #expect(scratch.store.steps.read(digest) == nil, "byte \(place)")
-            }
-        }
-        #expect(scratch.log.lines.withLock { $0.count } == 2 * whole.count)
-        try Data(whole).write(to: URL(filePath: path.string))
-        #expect(scratch.store.steps.read(digest) == Array("result".utf8))
+        try scratch.store.execute("UPDATE steps SET " + damage)
+        #expect([digest, StageDigest(of: ["b"])].compactMap(scratch.store.steps.read) == [])
+        #expect(scratch.log.lines.withLock { $0.count } == 1)
     }
 
     @Test func `have a bound`() throws {
         let scratch = try Scratch()
-        let bytes = [UInt8](repeating: 0, count: StepRecordDirectory.recordBytesMax + 1)
+        let bytes = [UInt8](repeating: 0, count: StepRecords.recordBytesMax + 1)
         #expect(throws: StoreError.self) { try scratch.store.steps.write(digest, bytes) }
         #expect(try scratch.unfinished().isEmpty)
-    }
-
-    /// Bytes that an earlier version wrote are still read.
-    @Test func `keep their form`() throws {
-        let scratch = try Scratch()
-        try scratch.write(
-            "store/steps/\(digest.hex)",
-            "weft-step 1 3 sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad\nabc")
-        #expect(scratch.store.steps.read(digest) == Array("abc".utf8))
     }
 }
 

@@ -4,6 +4,8 @@ import Digests
 import Foundation
 import Glibc
 import Layers
+import Linux
+import SQLite
 import Synchronization
 import SystemPackage
 import TestSupport
@@ -53,10 +55,11 @@ final class Scratch: Sendable {
         try Directory(path).names().map { String(decoding: $0, as: UTF8.self) }.sorted()
     }
 
-    /// All files of the store but its version, its locks and those in work areas.
+    /// All files of the store but its version, its index, its locks and those in work areas.
     func stored() throws -> [String] {
         try run(
-            "/bin/sh", "-c", "cd \"$0/store\" && find . -type f | grep -v -e /run/ -e lock -e store-version | sort",
+            "/bin/sh", "-c",
+            "cd \"$0/store\" && find . -type f | grep -v -e /run/ -e lock -e /index/ -e store-version | sort",
             path.string
         )
         .split(separator: "\n").map(String.init)
@@ -99,6 +102,22 @@ final class Scratch: Sendable {
         for file in opaque { try Directory(file.isEmpty ? self[name] : self[name].appending(file)).file().markOpaque() }
         return try LayerWriter(times: .fixed(1)).summarize(self[name])
     }
+}
+
+extension Store {
+    /// Records a use of the item so many seconds ago. It is the latest use in the order of eviction all the same.
+    func use(_ name: ItemName, secondsAgo age: Int64) throws {
+        let entry = EventLog.Entry(name: name, event: .used, time: UnixTime.seconds - age)
+        try events.flush { try EventLog.append(entry, to: $0) }
+    }
+
+    /// Whether a cleaner has measured so many items, and none is left. Its next checkpoint comes before its first deletion.
+    func hasMeasured(_ count: Int64) throws -> Bool {
+        try index.read { try $0.integer("SELECT count(*) >= ? AND max(state) = 0 FROM items", .integer(count)) } == 1
+    }
+
+    /// Changes the index as damage would.
+    func execute(_ sql: String) throws { try index.read { try $0.execute(sql) } }
 }
 
 struct CommandFailure: Error {

@@ -2,6 +2,7 @@
 import Digests
 import Foundation
 import Layers
+import Linux
 import SystemPackage
 import Testing
 
@@ -29,12 +30,13 @@ import Testing
 
     @Test func `is told as it comes and goes, by any process`() throws {
         let scratch = try Scratch()
-        let watch = try StoreWatch(scratch.store)
+        let watch = StoreWatch(scratch.store)
         #expect(try watch.news() == StoreWatch.News())
         let other = try Store(root: scratch.store.root)
         let (step, layer) = (StageDigest(of: ["a"]), try scratch.adopt(["f": "1"]))
         try other.steps.write(step, [1])
         let blob = try blob(Self.big, in: other)
+        try other.events.flush()
         #expect(Set(try watch.news().held) == [.step(step), .layer(layer.diffID), blob])
         #expect(try watch.news() == StoreWatch.News())
         try other.steps.write(step, [2])
@@ -54,35 +56,42 @@ import Testing
         let scratch = try Scratch()
         let layer = try scratch.adopt(["f": "1"])
         try scratch.store.layers.change(layer.diffID) { $0.unsyncedIn = "earlier" }
-        let watch = try StoreWatch(scratch.store)
+        let watch = StoreWatch(scratch.store)
         #expect(try watch.news() == StoreWatch.News())
         let other = try Store(root: scratch.store.root)
         #expect(other.layers.contains(layer.diffID))
+        try other.events.flush()
         #expect(try watch.news() == StoreWatch.News(held: [.layer(layer.diffID)]))
         #expect(try watch.news() == StoreWatch.News())
         try other.close()
     }
 
-    /// More events than the kernel keeps (fs.inotify.max_queued_events).
-    @Test func `is known also when events were lost`() throws {
+    @Test func `is told when a cleaner has taken it`() throws {
         let scratch = try Scratch()
-        let watch = try StoreWatch(scratch.store)
-        let gone = StageDigest(of: ["gone"])
+        let watch = StoreWatch(scratch.store)
+        let blob = try blob(Self.big, in: scratch.store)
+        #expect(try watch.news().held == [blob])
+        _ = try StoreCleaner(scratch.store, owners: []) { _ in [] }.clean(CleaningRequest(budget: 0))
+        #expect(try watch.news() == StoreWatch.News(dropped: [blob]))
+    }
+
+    @Test func `is told when another program has removed it`() throws {
+        let scratch = try Scratch()
+        let (watch, layer) = (StoreWatch(scratch.store), try scratch.adopt(["f": "1"]).diffID)
+        #expect(try watch.news().held == [.layer(layer)])
+        try TreeRemoval.remove(scratch.store.layers.folder(of: layer))
+        #expect(try watch.news() == StoreWatch.News(dropped: [.layer(layer)]))
+    }
+
+    @Test(arguments: [false, true]) func `is known also when events were lost`(withIndex: Bool) throws {
+        let scratch = try Scratch()
+        let watch = StoreWatch(scratch.store)
+        let (gone, step) = (StageDigest(of: ["gone"]), StageDigest(of: ["last"]))
         try scratch.store.steps.write(gone, [1])
         #expect(try watch.news().held == [.step(gone)])
-        let text = try String(contentsOfFile: "/proc/sys/fs/inotify/max_queued_events", encoding: .utf8)
-        let kept = Int(text.trimmingCharacters(in: .whitespacesAndNewlines)) ?? 16_384
-        // Each rename queues two events, and is much cheaper than a new file.
-        let paths = [UInt8(0), 1].map {
-            scratch.store.root.appending("blobs/sha256").appending(BlobDigest(of: [$0]).hex)
-        }
-        try FileDescriptor.open(paths[0], .writeOnly, options: [.create], permissions: [.ownerRead]).close()
-        let names = paths.map(\.string)
-        let failures = (0...kept).count { unsafe rename(names[$0 % 2], names[1 - $0 % 2]) != 0 }
-        #expect(failures == 0)
-        try scratch.store.steps.remove(gone)
-        let step = StageDigest(of: ["last"])
+        if withIndex { try TreeRemoval.remove(scratch["store/index"]) } else { try scratch.store.steps.remove(gone) }
         try scratch.store.steps.write(step, [1])
+        if !withIndex { try scratch.store.execute("DELETE FROM events WHERE turn < 3") }
         #expect(try watch.news() == StoreWatch.News(held: [.step(step)], dropped: [.step(gone)]))
         #expect(try watch.news() == StoreWatch.News())
     }

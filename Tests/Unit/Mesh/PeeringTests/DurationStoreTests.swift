@@ -1,10 +1,8 @@
 // The durations that a node keeps: by class and project, and within its limits.
 import BlobStore
-import Foundation
 import MeshProtocol
 import RPC
 import Scheduling
-import SystemPackage
 import TestSupport
 import Testing
 
@@ -17,7 +15,7 @@ import Testing
 
     init() throws {
         temporary = try TemporaryStore()
-        store = DurationStore(store: temporary.store.root, projectsMax: 3)
+        store = DurationStore(in: temporary.store)
     }
 
     private func add(_ measured: [String: Int64], to project: String = "p", as peer: PeerIdentity? = nil) throws {
@@ -39,22 +37,6 @@ import Testing
         try add(["a": 9_000], as: stranger)
         #expect(try ["a", "b"].map { try book()?.expected($0) } == [125, 7])
         #expect(try [book("q"), book("p", "release"), book(as: stranger)] == [nil, nil, nil])
-    }
-
-    @Test func `replace a damaged file`() throws {
-        try add(["a": 1])
-        let folder = temporary.store.root.appending("mesh-durations").string
-        for name in try FileManager.default.contentsOfDirectory(atPath: folder) {
-            try "torn".write(toFile: "\(folder)/\(name)", atomically: false, encoding: .utf8)
-        }
-        try add(["b": 2])
-        #expect(try book() == DurationBook(["b": 2]))
-    }
-
-    @Test func `are kept for a limited number of projects`() throws {
-        for project in 0..<6 { try add(["a": 1], to: "\(project)") }
-        let kept = try (0..<6).filter { try book("\($0)") != nil }
-        #expect(kept.count == 3 && kept.last == 5)
     }
 
     @Test func `lose their oldest entries to a size limit`() throws {

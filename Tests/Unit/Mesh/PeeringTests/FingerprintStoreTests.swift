@@ -1,10 +1,8 @@
 // The fingerprints that a node keeps: by class and variant, and within its limits.
 import BlobStore
 import Digests
-import Foundation
 import MeshProtocol
 import RPC
-import SystemPackage
 import TestSupport
 import Testing
 
@@ -16,7 +14,7 @@ import Testing
 
     init() throws {
         temporary = try TemporaryStore()
-        store = FingerprintStore(store: temporary.store.root)
+        store = FingerprintStore(in: temporary.store)
     }
 
     /// The variants in the answer.
@@ -42,16 +40,5 @@ import Testing
         #expect(try ask() == Array((5...20).reversed()))
         for variant: UInt64 in 21...25 { try ask(adding: variant, bytes: StoredFingerprint.bytesMax) }
         #expect(try ask() == [25, 24, 23])
-    }
-
-    @Test func `are dropped when a byte has changed`() throws {
-        try ask(adding: 1)
-        let folder = temporary.store.root.appending("mesh-fingerprints").string
-        for name in try FileManager.default.contentsOfDirectory(atPath: folder) {
-            let file = URL(filePath: "\(folder)/\(name)")
-            try Data(Array(Data(contentsOf: file).dropLast()) + [8]).write(to: file)
-        }
-        try ask(adding: 2)
-        #expect(try ask() == [2])
     }
 }

@@ -1,5 +1,4 @@
-// How a manifest names a compressed layer.
-package import BlobStore
+// Says how a manifest names a compressed layer.
 package import Images
 import Layers
 
