@@ -3,6 +3,7 @@ import glob, json, os, subprocess, time
 from mesh_faults import small_disk
 from mesh_world import SLOTS, Mesh
 from services import wait_until
+from support.store_index import shift_uses
 from tiers import long, quick
 from world import SHELL, busybox, finish, image, werf
 
@@ -30,7 +31,8 @@ def clean(world, *arguments):
 def age(store):
     """As if nobody had used anything for a day."""
     then = time.time() - 24 * HOURS
-    for kind in ('blobs/sha256', 'layers', 'steps', 'partial', 'repos'):
+    shift_uses(store, -24 * HOURS)
+    for kind in ('blobs/sha256', 'layers', 'partial', 'repos'):
         for folder, _, files in os.walk(os.path.join(store, kind)):
             for name in files if '/fs' not in folder else ():
                 os.utime(os.path.join(folder, name), (then, then))
@@ -89,8 +91,8 @@ def test_a_folder_that_is_no_store_is_left_alone(world):
 
 
 def hollow(world, name, more=''):
-    """An image for which a node makes a big layer that it alone needs: a file with nothing in it, which takes no room here."""
-    dockerfile = (SHELL.replace('FROM scratch', 'FROM scratch AS made') + f'RUN truncate -s {HOLLOW_BYTES} /big; echo {name} > /name\n'
+    """An image for which a node makes a big layer that it alone needs: a file whose blocks are allocated and not written."""
+    dockerfile = (SHELL.replace('FROM scratch', 'FROM scratch AS made') + f'RUN busybox fallocate -l {HOLLOW_BYTES} /big; echo {name} > /name\n'
                   + more + 'FROM scratch\nCOPY --from=made /name /name\n')
     return world.project({'busybox': busybox(), 'Dockerfile': dockerfile, 'werf.yaml': werf(image('app'))}, folder=name)
 

@@ -3,6 +3,7 @@ import base64, collections, glob, importlib, json, os, re, shutil, signal, subpr
 from images import HandMade, entry, push_shell, tar
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
+from support.store_index import step_records
 from tiers import long, quick, slow
 from world import SHELL, busybox, finish, image, werf
 
@@ -179,8 +180,7 @@ def test_nodes_hear_what_others_hold(world):
     builder, = built_by(mesh.build(ours))
     made = os.listdir(mesh.nodes[builder].store + '/layers')
     layers = [name for name in made if len(name) == 64]
-    steps = mesh.nodes[builder].store + '/steps'
-    step = next(name for name in os.listdir(steps) if layers[0].encode() not in open(f'{steps}/{name}', 'rb').read())
+    step = next(name for name, body in step_records(mesh.nodes[builder].store).items() if layers[0].encode() not in body)
     assert layers, made
     for via in 'abc':
         for digest in (*layers, step, 'sha256:' + layers[0]):

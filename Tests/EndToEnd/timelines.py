@@ -1,5 +1,6 @@
 """The timeline of a build, what is learned from it, and builds that go on after a failure."""
 import json, os, signal
+from support.store_index import records
 from tiers import quick
 from world import SHELL, busybox, finish, image, werf
 
@@ -88,12 +89,11 @@ def test_keep_going(world):
 def test_durations_are_learned(world):
     project = world.project(images(world))
     world.build(project)
-    book = world.path('store/durations/shop')
-    first = open(book).read()
+    first = records(world.store, 'durations')[0].decode()
     assert first.startswith('weft-durations 1\n') and ' run left/RUN3\n' in first and ' image top\n' in first, first
     world.build(project)
-    assert open(book).read() == first, 'nothing was measured, and something was learned'
+    assert records(world.store, 'durations')[0].decode() == first, 'nothing was measured, and something was learned'
     project.write(images(world, word='2'))
     project.commit()
     world.build(project)
-    assert open(book).read() != first
+    assert records(world.store, 'durations')[0].decode() != first

@@ -2,7 +2,6 @@
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
 import subprocess
 import urllib.request
-from dataclasses import dataclass
 
 import meshnodes
 from shared_pool import Pool
@@ -13,14 +12,6 @@ PORT = 7411
 BUDGET_MIB = 8
 DRAIN_DELAY_SECONDS = 3
 EXIT_SECONDS_MAX = 180
-# These directories have a limit of 16,384 files each instead of the budget, and 1,000 builds do not reach it.
-RECORDS = ('image-times', 'pushed-layers')
-
-
-@dataclass
-class Disk:
-    records_mib: float
-    rest_mib: float
 
 
 class Replica:
@@ -52,11 +43,9 @@ class Replica:
         lines = self.get('/metrics').splitlines()
         return sum(int(float(line.split()[-1])) for line in lines if line.startswith('weft_server_builds_total'))
 
-    def disk(self) -> Disk:
-        """du counts each file once. It fails for one that is missing or vanishes, and still prints the sums."""
-        lines = subprocess.run(['du', '-sk', *RECORDS, '.'], cwd=self.store, capture_output=True, check=False).stdout.splitlines()
-        *records, rest = (int(line.split()[0]) / 1024 for line in lines)
-        return Disk(sum(records), rest)
+    def store_mib(self) -> float:
+        """du counts each file once. It fails for one that vanishes, and still prints the sum."""
+        return int(subprocess.run(['du', '-sk', self.store], capture_output=True, check=False).stdout.split()[0]) / 1024
 
 
 class ServerPair:

@@ -9,8 +9,7 @@ The mesh has one voter and three workers, which upload to a loopback registry. A
 
 One process at a time gets SIGTERM and starts again with its store. A restart hides a leak, so the first server restarts only
 once, at the beginning. Its RssAnon and the size of both servers' stores (du) are sampled from then on. Growth is the median of
-the last third of the samples less that of the middle third. The records of image times and pushed layers grow up to a limit of
-their own, so they are shown apart and not judged.
+the last third of the samples less that of the middle third.
 
 The exit code is 1 if a build fails or an image is wrong. From 1,000 builds on, it is also 1 if a growth exceeds --growth-max
 or the first server had fewer than 300 of them.
@@ -43,7 +42,7 @@ import meshnodes  # noqa: E402
 import rounds  # noqa: E402
 import soak  # noqa: E402
 from images import shell_layer  # noqa: E402
-from server_pair import BUDGET_MIB, EXIT_SECONDS_MAX, Disk, ServerPair  # noqa: E402
+from server_pair import BUDGET_MIB, EXIT_SECONDS_MAX, ServerPair  # noqa: E402
 from services import Deadline  # noqa: E402
 from shared_pool import Pool, new_pool  # noqa: E402
 from support.buildx_world import Buildx  # noqa: E402
@@ -94,7 +93,7 @@ class Bake:
 class Sample:
     first_builds: int
     first_usage: soak.Usage
-    disks: list[Disk]
+    stores_mib: list[float]
 
 
 class Soak:
@@ -140,7 +139,7 @@ class Soak:
     def sample(self) -> None:
         first = self.servers.replicas[0]
         self.samples.append(Sample(first.builds(), soak.Usage.of(first.server.process.pid),
-                                   [replica.disk() for replica in self.servers.replicas]))
+                                   [replica.store_mib() for replica in self.servers.replicas]))
 
     def run(self) -> None:
         with concurrent.futures.ThreadPoolExecutor(len(self.callers) + 1) as threads:
@@ -171,10 +170,9 @@ def thirds(values: list[float]) -> list[float]:
 def levels(samples: list[Sample]) -> tuple[str, float]:
     """The table, and the largest growth in MiB."""
     sizes = {'First server: memory, MiB': [one.first_usage.anonymous_kib / 1024 for one in samples],
-             'First server: store, MiB': [one.disks[0].rest_mib for one in samples],
-             'Second server: store, MiB': [one.disks[1].rest_mib for one in samples]}
-    others = {'First server: records outside the budget, MiB': [one.disks[0].records_mib for one in samples],
-              'First server: builds': [float(one.first_builds) for one in samples],
+             'First server: store, MiB': [one.stores_mib[0] for one in samples],
+             'Second server: store, MiB': [one.stores_mib[1] for one in samples]}
+    others = {'First server: builds': [float(one.first_builds) for one in samples],
               'First server: descriptors': [float(one.first_usage.descriptors) for one in samples],
               'First server: threads': [float(one.first_usage.threads) for one in samples]}
     rows = [[name, *(f'{value:.{int("MiB" in name)}f}' for value in (*thirds(values), max(values)))]

@@ -22,8 +22,6 @@ package final class Store: Sendable {
     package let freeSpace: FreeSpaceWatch
     let index: StoreIndex
     let events: EventLog
-    /// Events were lost, and the index could not be told so.
-    let wantsScan = Atomic(false)
     private let attached = Mutex<StoreEvictor?>(nil)
 
     /// - Parameter log: is told of a migration, and of damaged records, which count as absent.
@@ -84,7 +82,7 @@ package final class Store: Sendable {
         guard UserNamespace.isActive || !StoreIDMap.isRecorded(in: root) else { return [] }
         let areas = try AbandonedArea.all(in: root.appending("run"))
         // A killed process has lost its last events.
-        if !areas.isEmpty, (try? StoreScan.request(in: index)) == nil { wantsScan.store(true, ordering: .relaxed) }
+        if !areas.isEmpty { LossMark(in: root).renew() }
         return areas
     }
 
@@ -93,8 +91,8 @@ package final class Store: Sendable {
         layers.syncs.wait()
         cacheFolder.syncs.wait()
         tags.syncs.wait()
-        // The events come before the pins end. If they cannot be written, a later scan finds their items.
-        if (try? events.flush()) != nil, index.isOpen { try? IndexUpdate.shortenBacklog(of: index) }
+        pins.flushEvents()
+        if index.isOpen { try? IndexUpdate.shortenBacklog(of: index) }
         index.close()
         // The evictor refers to the store, so this breaks a reference cycle.
         attached.withLock { $0 = nil }

@@ -75,7 +75,7 @@ package final class StoreWatch: Sendable {
         while case let batch = try store.index.read(in: session, { try EventLog.entries(after: turn, in: $0) }),
             let last = batch.last
         {
-            guard batch[0].turn == turn + 1 else { return nil }
+            guard batch[0].turn == turn &+ 1, last.turn > turn else { return nil }
             for case (_, let entry?) in batch where entry.event != .used {
                 if let item = Item(entry.name) { touched.insert(item) }
             }

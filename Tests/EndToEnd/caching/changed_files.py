@@ -24,6 +24,7 @@ from support.docker_world import Builder, WebServer, build_at_once, on_nodes
 from support.remote_cache_world import RegistryCache, build, corrupt, job, step
 from support.rootless_user import become_user
 from support.step_runs import only_on
+from support.store_index import query
 from tiers import long, quick, slow
 from world import image, werf
 
@@ -198,16 +199,19 @@ def test_a_mirror_does_not_change_under_a_running_step(world):
 def test_damaged_and_missing_parts_of_the_store_cost_only_time(world):
     builder, sources = started(world)
     patterns = ['contexts/*/manifest', 'contexts/*/summary', 'layers/*/chunks', 'layers/*/list', 'layers/*/mirror',
-                'file-lists/*', 'similar-trees/*/*', 'blobs/sha256/{}']
+                'file-lists/*', 'blobs/sha256/{}']
     for pattern in patterns:
         paths = list(Path(world.store).glob(pattern.format(sources.build(builder)[0].removeprefix('sha256:'))))
         assert paths, pattern
         for path in paths:
-            if path.name != '.lock':
-                corrupt(path)
+            corrupt(path)
         sources.write(pattern)
         sources.check(builder, says=pattern)
         assert len(mirrors(world.store)) == len(layer_mirrors(world.store)) == 1
+    assert query(world.store, "UPDATE records SET body = x'00' WHERE kind = 'similar-trees' RETURNING key")
+    sources.write('records of similar trees')
+    sources.check(builder)
+    assert len(mirrors(world.store)) == len(layer_mirrors(world.store)) == 1
     for index in list(Path(world.store).glob('layers/*/chunks')):
         shutil.rmtree(index.parent)
     sources.check(builder)

@@ -14,6 +14,7 @@ from support.disk_images import Disk
 from support.docker_world import SERIALS, Builder
 from support.oci_layouts import ON_PARENT, Layout
 from support.remote_cache_world import UNWRITABLE, both_kinds, ran
+from support.store_index import records
 from tiers import slow
 from world import busybox, image, werf
 
@@ -157,7 +158,7 @@ def test_a_damaged_blob_of_a_layout_is_copied_again(world):
     layout.add('latest', mark)
     directory = builder.directory(ON_PARENT)
     first = builder.image(directory, layout.flag())
-    assert stored(world.store, 'verified-blobs/*/' + '?' * 64)
+    assert records(world.store, 'verified-blobs')
     damage_blobs(world.store, zero)
     # A new registry lacks all blobs.
     assert Builder(world).image(directory, layout.flag())['/mark'] == first['/mark']

@@ -20,7 +20,7 @@ REQUIRED = ['cached steps', 'reused werf images', 'listed layers', 'mirrors of l
 REQUIRED_IN_LONG = [*REQUIRED, 'imported steps', 'warm cache mounts', 'evicted layers', 'damaged files', 'lost nodes',
                     'returned nodes', 'listed layers on nodes', 'mirrors on nodes', 'hits above a rebuilt stage', 'hard links',
                     'damaged blobs', 'images after a refresh', 'restored objects', 'restored passed files',
-                    'reviews with protected files']
+                    'reviews with protected files', 'damaged indexes']
 REQUIRED_BY_SETTING = {'rootless_node': ['steps on a rootless node'],
                        'moving_node': ['changed addresses', 'steps on a moved node']}
 SPARE_HISTORIES = 3

@@ -14,6 +14,7 @@ from services import wait_until
 from support.damage_world import BLOB_DAMAGES
 from support.docker_world import SETTLE_SECONDS, rewrite
 from support.remote_cache_world import LocalCache, damage_at_random
+from support.store_index import INDEX_DAMAGES
 from world import RUN_SECONDS_MAX
 
 from histories.history_recipes import IDLE_SCRIPTS, IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS, WERF_VERSIONS
@@ -262,6 +263,12 @@ def damage_blobs(play, host, change, seed, share):
         if draw() < share:
             BLOB_DAMAGES[change](file)
             play.counts['damaged blobs'] += 1
+
+
+@event('host', 4, host=host, change=list(INDEX_DAMAGES), seed=number)
+def damage_index(play, host, change, seed):
+    play.counts['damaged indexes'] += Path(play.hosts.store(host), 'index').exists()
+    INDEX_DAMAGES[change](play.hosts.store(host), random.Random(seed))
 
 
 @event('host', 2, kind=['registry', 'local'], seed=number, share=[0.2, 0.5])

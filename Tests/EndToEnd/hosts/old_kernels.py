@@ -1,5 +1,4 @@
 """Kernels older than the host's: Debian 12's own under QEMU, and others imitated by a seccomp filter."""
-import os
 import re
 import shlex
 import shutil
@@ -8,6 +7,7 @@ import sys
 from images import HandMade, entry, shell_layer, tar
 from mesh_world import CLIENT, Mesh, built_by
 from support.kernel_probes import AWKWARD, FILTER, LOOK, SEEN, ordinary_project
+from support.store_index import step_records
 from support.virtual_machine import VirtualMachine
 from tiers import long, quick, slow
 from traces import assert_clean
@@ -110,7 +110,7 @@ def test_without_openat2_only_cache_hits_work(world):
     world.prefix = without('openat2')
     for name in ('app', 'base'):
         world.fails(project, 'build', name, says=says)
-    assert not os.listdir(world.store + '/steps')
+    assert not step_records(world.store)
     world.prefix = []
     built = world.build(project)
     world.prefix = without('openat2')

@@ -17,7 +17,7 @@ SYMBOL_VERSIONS_MAX = {'GLIBC': (2, 34), 'GLIBCXX': (3, 4, 29), 'CXXABI': (1, 3,
 # Libraries of Ubuntu 22.04 with its updates.
 UBUNTU_VERSIONS = {
     'libarchive13': '3.6.0', 'libgcc-s1': '12.3.0', 'libisal2': '2.30.0', 'libnghttp2-14': '1.43.0-1ubuntu0.2',
-    'libssl3': '3.0.2', 'libstdc++6': '12.3.0', 'libyaml-0-2': '0.2.2', 'zlib1g': '1:1.2.11'}
+    'libsqlite3-0': '3.37.2', 'libssl3': '3.0.2', 'libstdc++6': '12.3.0', 'libyaml-0-2': '0.2.2', 'zlib1g': '1:1.2.11'}
 # $1 becomes the root. Not chroot: runtimes need a root that is a mount point, and user namespaces are refused in a chroot.
 ENTER = '''
 mount --bind "$1" "$1"; cd "$1"; shift

@@ -21,7 +21,7 @@ WAIT = '--wait', '--timeout=8m'
 MOUNT = '--mount=type=cache,target=/cache'
 # The image of a node has these. Only a release build can be packaged, so the test adds the program itself.
 PACKAGES = ('bash-static,ca-certificates,crun,etcd-server,git,libarchive13,libcurl4,libdeflate0,libisal2,libyaml-0-2,mount,'
-            'netbase,nftables,slirp4netns,tini')
+            'libsqlite3-0,netbase,nftables,slirp4netns,tini')
 CONFIG = {'Env': ['PATH=/usr/sbin:/usr/bin:/sbin:/bin', 'LANG=C.UTF-8'], 'Entrypoint': ['tini', '--'],
           'Cmd': ['weft', 'node', '--from-env']}
 

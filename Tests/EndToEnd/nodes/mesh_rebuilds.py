@@ -9,6 +9,7 @@ from support import buildx_mesh_world, docker_world
 from support.buildx_world import Buildx
 from support.docker_world import NEVER, SERIALS, build_at_once
 from support.recorded_builds import builds, causes
+from support.store_index import records
 from tiers import slow
 from world import busybox, image, need, werf
 
@@ -41,8 +42,8 @@ def test_another_server_names_files_and_arguments(world):
     assert causes(run) == {'[2/4]': files, '[3/4]': 'argument TOKEN'}, run
     assert f'changed since {old.git("rev-parse", "HEAD")[:8]}: ' in run.errors, run
     assert recorded(mesh) == ['argument TOKEN', files]
-    stored = b''.join(path.read_bytes() for name in ('builds', 'mesh-fingerprints')
-                      for path in Path(mesh['a'].store, name).iterdir())
+    stored = b''.join([*(path.read_bytes() for path in Path(mesh['a'].store, 'builds').iterdir()),
+                       *records(mesh['a'].store, 'mesh-fingerprints')])
     assert b'src/kept' in stored and b'hunter' not in stored
 
     new.write({'src/kept': '2'})

@@ -33,16 +33,18 @@ def state(directory):
 
 
 def killed_migrations(world, commit, archive, name):
-    """Yields the fixture's project after each kill. All changes of a migration are renames, so it is killed at those:
-    at each that moves a layer, at the last, and at two more."""
+    """Yields the fixture's project after each kill. A migration is killed at its renames: at each that moves a layer,
+    at the last, and at two more. It is also killed while it removes the records that it has moved into the index."""
     def traced(*flags):
         for directory in (world.store, world.path(name)):
             shutil.rmtree(directory, ignore_errors=True)
         project = Release(commit).project(world, archive, name)
         return project, finish(opener(world, need('strace'), '-f', '-o', world.path('trace'), f'--trace={RENAMES}', *flags))
 
+    traced(f'--inject={RENAMES}:signal=KILL:when=1')
+    step = max(Path(world.store, 'steps').iterdir(), key=lambda path: path.stat().st_mtime)
     _, run = traced()
-    assert run.code == 0 and version(world) == '1\n', run
+    assert run.code == 0 and version(world) == '2\n', run
     # strace counts each system call by itself.
     calls = [line.split(None, 1)[1] for line in Path(world.path('trace')).read_text().splitlines() if '(' in line]
     calls = calls[:1 + next(index for index, call in enumerate(calls) if 'store-version' in call)]
@@ -53,7 +55,12 @@ def killed_migrations(world, commit, archive, name):
         project, run = traced(f'--inject={function}:signal=KILL:when={count}')
         assert run.code == -signal.SIGKILL and version(world) is None, f'{calls[index]}: {run}'
         yield project
-        assert version(world) == '1\n' and not list(Path(world.store).glob('layers/*/delta')), calls[index]
+        assert version(world) == '2\n' and not list(Path(world.store).glob('layers/*/delta')), calls[index]
+    project, run = traced('--trace=unlink,unlinkat',
+                          '--inject=unlink,unlinkat:signal=KILL:when=1', f'--trace-path={step}')
+    assert run.code == -signal.SIGKILL and version(world) is None, run
+    yield project
+    assert not Path(world.store, 'steps').exists()
 
 
 def test_a_killed_migration_of_delta_layers_is_resumed(world):
@@ -105,7 +112,7 @@ def test_a_store_is_not_migrated_under_an_older_process(world):
         world.fails(project, 'build', says=['an older weft is using it', str(area), 'stop that process'])
         assert version(world) is None and state(f'{world.store}/steps') == before
     assert_images_are_hits(world, project, '0ea29c2')
-    assert version(world) == '1\n' and not area.exists()
+    assert version(world) == '2\n' and not area.exists()
 
 
 @quick
@@ -122,7 +129,7 @@ def test_every_command_refuses_a_newer_store_and_leaves_it_alone(world):
         ['explain', 'plan', store], ['docker', 'build', store, '.'],
         ['docker', 'serve', f'--listen=unix://{world.path("socket")}', store], ['host', 'cleanup', '--budget=0B', store],
         ['doctor', store], node, [*node, '--check'], [*node, '--reap']]
-    for text, reason, cure in (('2\n', 'has version 2', 'upgrade weft'), ('', 'holds no version number', 'restore that file')):
+    for text, reason, cure in (('3\n', 'has version 3', 'upgrade weft'), ('', 'holds no version number', 'restore that file')):
         Path(world.store, 'store-version').write_text(text)
         before = state(world.store)
         for words in commands:

@@ -1,9 +1,10 @@
 """Which steps of a build ran, and on which node."""
-import os
 import re
 
 from mesh_world import holders
 from services import wait_until
+
+from support.store_index import step_records
 
 
 def says(word):
@@ -20,6 +21,6 @@ def only_on(mesh, node):
     for name, other in mesh.nodes.items():
         run = mesh.weft('mesh', 'drain', name, *['--undo'] * (name == node))
         assert run.code == 0, run
-        for step in os.listdir(f'{other.store}/steps') if name != node else []:
+        for step in step_records(other.store) if name != node else []:
             wait_until(lambda name=name, step=step: name in holders(mesh, step, node), f'{node} heard of {step}')
     return mesh.flags(work={'here': 'never'})

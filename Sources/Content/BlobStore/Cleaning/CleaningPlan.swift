@@ -3,6 +3,8 @@
 /// A plan takes the least recently used item that no other item needs, one after the other, until its target is met. So
 /// it never takes an item that a remaining one needs, and it reads only the items that are older than the last it takes.
 struct CleaningPlan<Graph: ItemGraph> {
+    private static var candidatesMax: Int { 64 }
+
     var rules: KeepRules
     private var graph: Graph
     private let total: Int64
@@ -33,12 +35,14 @@ struct CleaningPlan<Graph: ItemGraph> {
     private var isMet: Bool { rules.target.isMet(total: total, freed: freed) }
 
     /// Returns the next items to delete, in an order in which nothing refers to an item when it is deleted. The caller
-    /// reports each deletion with `noteDeleted`, and stops at an item that it cannot delete.
+    /// reports each deletion with `noteDeleted`, and stops at an item that it cannot delete. The result is empty after
+    /// `candidatesMax` items that stay, so that the caller can let others have their turn, and nil at the end.
     mutating func next() throws -> [StoredItem]? {
         while let orphan = orphans.popLast() {
             if let item = try graph.find(orphan.name), rules.reason(for: item) == nil { return [item] }
         }
-        while !isMet || rules.target.ageMax != nil, let candidate = try nextCandidate() {
+        for _ in 0..<Self.candidatesMax {
+            guard !isMet || rules.target.ageMax != nil, let candidate = try nextCandidate() else { return nil }
             guard isWanted(candidate), let item = try graph.find(candidate.name), item.referrerCount == 0,
                 !item.isAbsent
             else { continue }
@@ -48,7 +52,7 @@ struct CleaningPlan<Graph: ItemGraph> {
             if group.allSatisfy({ rules.reason(for: $0) == nil }) { return group }
             if group.contains(where: rules.cameIntoUse) { skippedCount += 1 }
         }
-        return nil
+        return []
     }
 
     /// - Parameter wasStored: is false if another program had deleted the item already.
@@ -79,8 +83,9 @@ struct CleaningPlan<Graph: ItemGraph> {
     private mutating func nextCandidate() throws -> StoredItem? {
         if candidates.isEmpty, !hasReadAll {
             let page = try graph.unneeded(after: lastRead)
+            // The pages of a damaged graph could go round in a circle.
+            hasReadAll = page.last.map(isRead) ?? true
             lastRead = page.last
-            hasReadAll = page.isEmpty
             let ids = Set(page.map(\.id))
             enqueue(page + released.filter { isRead($0) && !ids.contains($0.id) })
             released = released.filter { !isRead($0) }

@@ -1,6 +1,5 @@
 // Measures a store, and deletes from it what one plan chooses.
 import Digests
-import Synchronization
 import SystemPackage
 
 /// A round that has nothing to free reads only the events and the totals of the index. The caller holds the store's
@@ -8,8 +7,6 @@ import SystemPackage
 struct CleaningRound {
     /// The least number of groups in a batch, which is deleted under the lock of the pins and takes milliseconds.
     private static let batchCountMin = 64
-    /// With less free space, the round writes to the index only when it has freed some.
-    private static let indexSpaceBytes: Int64 = 64 << 20
 
     private let request: CleaningRequest
     private let store: Store
@@ -19,6 +16,7 @@ struct CleaningRound {
     private let update: IndexUpdate
     private var remover: ItemRemover
     private var rules: KeepRules
+    private var lossMark: Int64?
 
     init(
         _ request: CleaningRequest, of store: Store, now: Int64, isFirst: Bool, _ owners: [any StoreClaims],
@@ -35,28 +33,28 @@ struct CleaningRound {
         rules = KeepRules(target: CleaningTarget(), now: now)
     }
 
-    /// - Parameter onMeasured: is called when a dry run has finished writing to the index.
-    mutating func run(_ report: inout CleaningReport, _ checkpoint: () throws -> Void, onMeasured: () -> Void) throws {
-        guard store.freeBytes < Self.indexSpaceBytes else { return try clean(&report, checkpoint, onMeasured) }
+    /// Runs on a disk that is too full for the index, and so writes to it only at the end. Other processes cannot write to
+    /// the index meanwhile.
+    mutating func runOnFullDisk(_ report: inout CleaningReport, _ checkpoint: () throws -> Void) throws {
         let items = items
         var isDone = false
         do {
             try items.holdingWriteLock {
-                try clean(&report, checkpoint) {}
+                try run(&report, checkpoint) {}
                 isDone = true
             }
         } catch let error as StoreError where error.isDiskFull && isDone {
-            // The disk is still too full for the index, which the next scan corrects.
-            store.wantsScan.store(true, ordering: .relaxed)
+            // The disk is still too full, and the next scan corrects the index.
         }
     }
 
-    private mutating func clean(
-        _ report: inout CleaningReport, _ checkpoint: () throws -> Void, _ onMeasured: () -> Void
-    ) throws {
+    /// - Parameter onMeasured: is called when a dry run has finished writing to the index.
+    mutating func run(_ report: inout CleaningReport, _ checkpoint: () throws -> Void, onMeasured: () -> Void) throws {
         let scan = StoreScan(store: store, items: items)
-        let wantsScan = store.wantsScan.exchange(false, ordering: .relaxed) || isFirst && request.eviction == nil
-        try scan.run(wanted: wantsScan, now: rules.now, checkpoint)
+        // Taking the lock creates its file, whose time is the mark.
+        try store.pins.waitForCleaners()
+        lossMark = LossMark(in: store.root).value
+        try scan.run(wanted: isFirst && request.eviction == nil, lossMark: lossMark, now: rules.now, checkpoint)
         rules.lastTurn = try measure(checkpoint)
         report.overheadBytes = try scan.overheadBytes(stepBytes: items.totals()[.step]?.bytes ?? 0)
         // Without its roots a store has its highest watermarks, so this target asks for at least as much as the real one.
@@ -70,7 +68,7 @@ struct CleaningRound {
             report.kept = bytes
             totals = try setTarget(rooted: bytes[.root] ?? 0, &report)
         }
-        if isFirst { report.bytesBefore = totals.bytes }
+        if isFirst { report.bytesBefore = totals.bytes + report.freedBytes }
         onMeasured()
         if request.listsItems, report.items == nil { report.items = try list() }
         if request.isDryRun {
@@ -151,6 +149,7 @@ struct CleaningRound {
             try update.updateNeeds {}
             var deleted: [ItemName] = []
             try withPins { pinned in
+                guard LossMark(in: store.root).value == lossMark else { throw StoreIndex.SessionEnded() }
                 let late = pinned.filter { plan.rules.kept[$0] != .pinned && !plan.rules.latePins.contains($0) }
                 plan.rules.latePins.formUnion(late)
                 try items.holdingWriteLock {
@@ -181,6 +180,7 @@ struct CleaningRound {
         var deleted: [ItemName] = []
         for item in group {
             try checkpoint()
+            try items.requireUnneeded(item)
             let outcome: ItemRemover.Outcome
             do { outcome = try remover.remove(item) } catch let error as StoreError {
                 report.add(failure: error)

@@ -14,31 +14,45 @@ struct ItemProbe {
         let time: Int64
     }
 
+    private static let passingErrors: [Errno] = [
+        .tooManyOpenFiles, .tooManyOpenFilesInSystem, .noMemory, .staleNFSFileHandle,
+    ]
+
     let store: Store
     /// Returns the layers that a step's record names, or nil if the record is of no use.
     let layersOfStep: @Sendable ([UInt8]) -> [BlobDigest]?
 
     private var places: StorePlaces { StorePlaces(root: store.root) }
 
+    /// A file that cannot be read is of no use, and needs nothing. Only an error that may pass is thrown.
     func needs(of item: StoredItem) throws -> [ItemName] {
-        let name = item.name
+        if item.name.kind == .step {
+            return (try store.steps.look(at: item.name.text).flatMap(layersOfStep) ?? []).map(ItemName.layer)
+        }
+        do { return try needs(ofFile: item.name) } catch let error as StoreError {
+            guard case .system(_, _, let code) = error, Self.passingErrors.contains(code) else { return [] }
+            throw error
+        }
+    }
+
+    private func needs(ofFile name: ItemName) throws -> [ItemName] {
         switch name.kind {
-        case .step:
-            return (try store.steps.look(at: name.text).flatMap(layersOfStep) ?? []).map(ItemName.layer)
         case .layer:
             guard let diffID = BlobDigest(hex: name.text) else { return [] }
             // A node serves the layers that it has, and the files of a fetched layer seldom give its tar again.
-            let blobs = store.layers.readRecord(of: diffID)?.blobs.map { ItemName.blob($0.digest) } ?? []
-            return blobs + (ListedLayer(diffID, in: store.layers)?.needs ?? [])
+            let path = store.layers.folder(of: diffID).appending(LayerDirectory.recordName)
+            let text = String(decoding: try store.layers.record.readUnlessFailing(path) ?? [], as: UTF8.self)
+            let blobs = LayerRecord(text: text)?.blobs.map { ItemName.blob($0.digest) } ?? []
+            return try blobs + (ListedLayer(diffID, in: store.layers)?.needs() ?? [])
         case .flattened:
-            let parts = try? places.path(of: name).flatMap {
+            let parts = try places.path(of: name).flatMap {
                 try Disk.read($0.appending(FlatLayers.partsName), atMost: FlatLayers.partsBytesMax)
             }
             return String(decoding: parts ?? [], as: UTF8.self).split(separator: "\n").map {
                 ItemName(.layer, String($0))
             }
-        case .context: return ListSegments(of: store.layers).needs(of: name)
-        case .blob, .partial, .cache, .clone, .memory, .image: return []
+        case .context: return try ListSegments(of: store.layers).needs(of: name)
+        case .step, .blob, .partial, .cache, .clone, .memory, .image: return []
         }
     }
 

@@ -109,12 +109,16 @@ package final class Pins: Sendable {
         let scope = PinScope(owner: nil, isWholeBuild: true)
         defer {
             events.note(.used, scope.names)
-            // A cleaner that no longer finds the holds must find the uses.
-            try? events.flush()
+            flushEvents()
             scope.end()
             try? settle()
         }
         return try await PinScope.$current.withValue(scope) { try await body() }
+    }
+
+    /// Call this before pins end: a cleaner that no longer finds them must find the uses, or know that it lacks some.
+    func flushEvents() {
+        if (try? events.flush()) == nil { LossMark(in: root).renew() }
     }
 
     /// Tells cleaners that this process uses the store only inside `withBuildScope`.

@@ -42,18 +42,27 @@ package struct StoreCleaner: Sendable {
         store.freeSpace.sample()
         // This write may fail on a full disk, which must not stop the cleaning.
         try? store.pins.settle()
-        if !request.isDryRun { try ItemRemover(store: store).emptyTrash(checkpoint) }
         var report = CleaningReport()
         var isFirst = true
+        var isDiskFull = false
         for count in 1...Self.roundsMax {
+            if !request.isDryRun { try ItemRemover(store: store).emptyTrash(checkpoint) }
             let before = report.freedBytes
+            let mayRetry = { count < Self.roundsMax && lock != nil }
             do {
                 var round = try CleaningRound(request, of: store, now: now, isFirst: isFirst, owners, layersOfStep)
-                try round.run(&report, checkpoint) {
+                if isDiskFull {
+                    try round.runOnFullDisk(&report, checkpoint)
+                } else {
                     // A server's callers may ask for lists at any rate, which must not keep eviction waiting.
-                    if request.isDryRun { lock = nil }
+                    try round.run(&report, checkpoint) { if request.isDryRun { lock = nil } }
                 }
-            } catch is StoreIndex.SessionEnded where count < Self.roundsMax && lock != nil { continue }
+            } catch is StoreIndex.SessionEnded where mayRetry() {
+                continue
+            } catch let error as StoreError where error.isDiskFull && mayRetry() {
+                isDiskFull = true
+                continue
+            }
             isFirst = false
             let isEnough = try Disk.availableBytes(store.root) >= request.reserve
             if request.isDryRun || isEnough || report.freedBytes == before { break }

@@ -89,6 +89,7 @@ package struct BoundedRecords: Sendable {
     }
 
     private func lastTurn(in database: Database) throws -> Int64 {
-        try database.integer("SELECT max(turn) FROM records WHERE kind = ?", .text(kind.rawValue)) ?? 0
+        try database.rows("SELECT max(turn) FROM records WHERE kind = ?", .text(kind.rawValue)) { $0.count(0) }.first
+            ?? 0
     }
 }

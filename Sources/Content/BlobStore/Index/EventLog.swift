@@ -93,8 +93,11 @@ final class EventLog: Sendable {
 /// A turn orders the uses of items without a clock. It is the number of the event that recorded the use.
 enum UseTurn {
     /// The turn of an item that was neither used nor measured.
-    static let none: Int64 = -(1 << 42)
+    static let none: Int64 = -(1 << 62)
 
-    /// An item without events is ordered by the time of its file, before all items with events.
-    static func imported(time: Int64) -> Int64 { min(max(time, 0), 1 << 40) - (1 << 41) }
+    /// An item without events is ordered by the time of its file, before all items with events. The ID of its row breaks
+    /// ties, because each page of a long run of equal turns would be searched from the run's beginning.
+    static func imported(time: Int64, id: Int64 = 0) -> Int64 {
+        (min(max(time, 0), 1 << 40) << 20) + (id & 0xf_ffff) - (1 << 61)
+    }
 }

@@ -39,7 +39,7 @@ struct IndexFile: Sendable {
         CREATE TABLE totals (
             kind TEXT PRIMARY KEY, bytes INTEGER NOT NULL, inodes INTEGER NOT NULL) WITHOUT ROWID;
         CREATE TABLE progress (
-            applied INTEGER NOT NULL, scan_boot TEXT NOT NULL, scan_time INTEGER NOT NULL,
+            applied INTEGER NOT NULL, scan_mark TEXT NOT NULL, scan_time INTEGER NOT NULL,
             other_bytes INTEGER NOT NULL);
         INSERT INTO progress VALUES (0, '', 0, 0);
         INSERT INTO totals VALUES \(ItemKind.allCases.map { "('\($0.rawValue)', 0, 0)" }.joined(separator: ", "));
@@ -61,20 +61,20 @@ struct IndexFile: Sendable {
     }
 
     /// A write-ahead log needs memory that all processes share, which a network file system cannot give.
-    private var journal: String {
-        Kernel.isLocalFileSystem(Kernel.magic(of: directory.removingLastComponent().string)) ? "WAL" : "TRUNCATE"
-    }
+    private var isLocal: Bool { Kernel.isLocalFileSystem(Kernel.magic(of: directory.removingLastComponent().string)) }
 
     var hasLongLog: Bool { (Disk.size(FilePath(path.string + "-wal")) ?? 0) > Self.keptLogBytesMax }
 
     /// With `synchronous = NORMAL` a crash of the host loses the last transactions and damages nothing. Without
-    /// `cache_spill` and temporary files, a transaction needs no disk space until it commits.
+    /// `cache_spill` and temporary files, a transaction in a write-ahead log needs no disk space until it commits.
     func open() throws -> Database {
         let database = try Database(path: path.string, timeout: Self.lockTimeout)
         database.setCheckpointOnClose(false)
+        // The mode is stored in the database. It never changes back, because another host may see the same file over NFS.
+        if !isLocal { try database.execute("PRAGMA journal_mode = TRUNCATE") }
         try database.execute(
             """
-            PRAGMA journal_mode = \(journal); PRAGMA synchronous = NORMAL; PRAGMA journal_size_limit = 4194304;
+            PRAGMA synchronous = NORMAL; PRAGMA journal_size_limit = 4194304;
             PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY;
             """)
         return database
@@ -107,7 +107,7 @@ struct IndexFile: Sendable {
         database.setCheckpointOnClose(false)
         try database.execute(
             """
-            PRAGMA synchronous = OFF; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = \(journal);
+            PRAGMA synchronous = OFF; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = \(isLocal ? "WAL" : "OFF");
             BEGIN; \(Self.schema) COMMIT;
             """)
     }

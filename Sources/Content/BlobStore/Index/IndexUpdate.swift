@@ -21,8 +21,11 @@ struct IndexUpdate {
     func updateNeeds(_ checkpoint: () throws -> Void) throws -> Int64 {
         try events.flush()
         let last = try items.read { try EventLog.lastTurn(in: $0.database) }
-        while try items.read({ try Self.appliedTurn(in: $0.database) }) < last {
-            try items.write(Self.applyEvents)
+        var applied = try items.read { try Self.appliedTurn(in: $0.database) }
+        while applied < last {
+            let next = try items.write(Self.applyEvents)
+            if next <= applied { try items.discard(because: "its events are out of order") }
+            applied = next
         }
         try visit(.unread, checkpoint, probe.needs) { item, needs, rows in
             try rows.setNeeds(needs, of: item)
@@ -39,7 +42,7 @@ struct IndexUpdate {
                 return
             }
             try rows.setUsage(found.usage, of: item, version: found.version, state: .measured)
-            try rows.raiseUse(of: item.id, turn: UseTurn.imported(time: found.time), time: found.time)
+            try rows.raiseUse(of: item.id, turn: UseTurn.imported(time: found.time, id: item.id), time: found.time)
         }
     }
 
@@ -54,7 +57,10 @@ struct IndexUpdate {
         _ state: ItemRows.State, _ checkpoint: () throws -> Void, _ look: (StoredItem) throws -> Found,
         _ record: (StoredItem, Found, ItemRows) throws -> Void
     ) throws {
+        var previous: [StoredItem] = []
         while case let page = try items.read({ try $0.next(in: state) }), !page.isEmpty {
+            if page == previous { try items.discard(because: "\(page[0].name) cannot be found by its name") }
+            previous = page
             // An item that needs many others gets a transaction of its own.
             let length = state == .unread ? 8 : page.count
             for start in stride(from: 0, to: page.count, by: length) {
@@ -106,22 +112,24 @@ struct IndexUpdate {
 
     /// Keeps the events of a store that nobody cleans from growing without limit.
     static func shortenBacklog(of index: StoreIndex) throws {
-        guard try index.read({ try EventLog.lastTurn(in: $0) - appliedTurn(in: $0) }) > backlogMax else { return }
-        for _ in 0..<backlogBatches { try index.write { try applyEvents(ItemRows(database: $0)) } }
+        guard try index.read({ try EventLog.lastTurn(in: $0) &- appliedTurn(in: $0) }) > backlogMax else { return }
+        for _ in 0..<backlogBatches { _ = try index.write { try applyEvents(ItemRows(database: $0)) } }
     }
 
     private static func appliedTurn(in database: Database) throws -> Int64 {
         try database.integer("SELECT applied FROM progress") ?? .max
     }
 
-    private static func applyEvents(_ rows: ItemRows) throws {
+    /// Applies one batch, and returns the turn of the last event that has been applied.
+    private static func applyEvents(_ rows: ItemRows) throws -> Int64 {
         let batch = try EventLog.entries(after: appliedTurn(in: rows.database), in: rows.database)
-        guard let last = batch.last?.turn else { return }
+        guard let last = batch.last?.turn else { return try appliedTurn(in: rows.database) }
         for case (let turn, let entry?) in batch where entry.event != .evicted && !entry.name.kind.isClaim {
             let isChanged = entry.event == .changed || entry.name.kind.changesWithUse
             try rows.use(entry.name, turn: turn, time: entry.time, isChanged: isChanged)
         }
         try rows.database.run("UPDATE progress SET applied = ?", .integer(last))
-        try rows.database.run("DELETE FROM events WHERE turn <= ?", .integer(last - keptEventCount))
+        try rows.database.run("DELETE FROM events WHERE turn <= ?", .integer(last &- keptEventCount))
+        return last
     }
 }

@@ -24,10 +24,25 @@ struct IndexedItems: ItemGraph {
         try index.holdingWriteLock(in: session, body)
     }
 
+    /// Discards an index whose damage SQLite has not noticed, and ends the cleaning's session.
+    func discard(because reason: String) throws -> Never {
+        try index.discard(because: reason)
+        throw StoreIndex.SessionEnded()
+    }
+
+    /// The counts of referrers have no checksum, so this compares the count of an item that is about to be deleted.
+    func requireUnneeded(_ item: StoredItem) throws {
+        let referrer = try read {
+            try $0.database.integer(
+                "SELECT item FROM needs WHERE needed = ? AND strong != 0 LIMIT 1", .integer(item.id))
+        }
+        if referrer != nil { try discard(because: "\(item.name) has a wrong count of referrers") }
+    }
+
     func totals() throws -> [ItemKind: DiskUsage] {
         let rows = try read {
             try $0.database.rows("SELECT kind, bytes, inodes FROM totals") {
-                (ItemKind(rawValue: $0.text(0)), DiskUsage(bytes: $0.integer(1), inodes: $0.integer(2)))
+                (ItemKind(rawValue: $0.text(0)), DiskUsage(bytes: $0.count(1), inodes: $0.count(2)))
             }
         }
         return rows.reduce(into: [:]) { totals, row in if let kind = row.0 { totals[kind] = row.1 } }
@@ -38,7 +53,7 @@ struct IndexedItems: ItemGraph {
         var last: Int64 = 0
         while case let page = try read({
             try $0.select("WHERE id > ? ORDER BY id LIMIT \(ItemRows.pageCount)", .integer(last))
-        }), let end = page.last {
+        }), let end = page.last, end.id > last {
             for item in page where !item.isAbsent { try body(item) }
             last = end.id
         }

@@ -33,11 +33,11 @@ struct ItemRows {
 
     private static func item(_ row: SQLRow) -> StoredItem? {
         guard let kind = ItemKind(rawValue: row.text(1)) else { return nil }
-        var item = StoredItem(ItemName(kind, row.text(2)), byteCount: row.integer(3), lastUse: row.integer(6))
+        var item = StoredItem(ItemName(kind, row.text(2)), byteCount: row.count(3), lastUse: row.count(6))
         item.id = row.integer(0)
-        item.inodeCount = row.integer(4)
+        item.inodeCount = row.count(4)
         item.turn = row.integer(5)
-        item.referrerCount = row.integer(7)
+        item.referrerCount = row.count(7)
         item.isAbsent = row.integer(8) == State.absent.rawValue
         return item
     }
@@ -155,4 +155,9 @@ struct ItemRows {
             .integer(inodes),
             .text(kind.rawValue))
     }
+}
+
+extension SQLRow {
+    /// Reads a size, a count or a time. A damaged one is cut to a range in which sums do not overflow.
+    func count(_ column: Int32) -> Int64 { min(max(integer(column), 0), 1 << 50) }
 }

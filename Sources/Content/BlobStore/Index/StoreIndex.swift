@@ -9,7 +9,7 @@ final class StoreIndex: Sendable {
     /// A session ends when the index is replaced or loses a transaction that `holdingWriteLock` began. What was written
     /// or read in an earlier session may no longer hold.
     struct SessionEnded: Error, CustomStringConvertible {
-        var description: String { "the store's index was replaced while it was in use: try again" }
+        var description: String { "the store's index has lost changes while it was in use: try again" }
     }
 
     private struct State {
@@ -26,12 +26,14 @@ final class StoreIndex: Sendable {
     }
 
     private let file: IndexFile
+    private let lossMark: LossMark
     private let log: @Sendable (String) -> Void
     private let state = Mutex(State())
 
     /// The database is opened, or created, at its first use.
     init(in root: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
         file = IndexFile(in: root, work: work)
+        lossMark = LossMark(in: root)
         self.log = log
     }
 
@@ -47,9 +49,7 @@ final class StoreIndex: Sendable {
         try state.withLock { state in
             do {
                 do { return try use(&state, session, body) } catch let error as SQLiteError where error.isDamage {
-                    log("the index \(file.directory) is damaged, so cached steps will run again: \(error)")
-                    if file.identity == state.identity { try file.discard() }
-                    state.disconnect()
+                    try discard(&state, "\(error)")
                     return try use(&state, session, body)
                 }
             } catch let error as SQLiteError {
@@ -71,13 +71,12 @@ final class StoreIndex: Sendable {
         try read(in: session) { try $0.run("BEGIN IMMEDIATE") }
         state.withLock { $0.holdsWriteLock = true }
         let result = Result { try body() }
-        defer {
-            state.withLock { state in
-                // Closing the connection rolls back a transaction whose commit has failed.
-                if state.holdsWriteLock { state.disconnect() }
-            }
+        do { try commit(session) } catch {
+            // Closing the connection rolls the transaction back, with the events that other threads have added to it.
+            state.withLock { if $0.holdsWriteLock { $0.disconnect() } }
+            lossMark.renew()
+            throw error
         }
-        try commit(session)
         return try result.get()
     }
 
@@ -90,6 +89,20 @@ final class StoreIndex: Sendable {
             }
             state.holdsWriteLock = false
         }
+    }
+
+    /// Puts all transactions so far on the disk.
+    func sync() throws {
+        try read { try $0.execute("PRAGMA wal_checkpoint(FULL)") }
+        for directory in [file.directory, file.directory.removingLastComponent()] { try Disk.sync(directory) }
+    }
+
+    func discard(because reason: String) throws { try state.withLock { try discard(&$0, reason) } }
+
+    private func discard(_ state: inout State, _ reason: String) throws {
+        log("the index \(file.directory) is damaged, so cached steps will run again: \(reason)")
+        if file.identity == state.identity { try file.discard() }
+        state.disconnect()
     }
 
     func close() {

@@ -18,23 +18,19 @@ struct StoreScan {
 
     private var places: StorePlaces { StorePlaces(root: store.root) }
 
-    /// Asks for a full scan, because events may have been lost.
-    static func request(in index: StoreIndex) throws {
-        try index.write { try $0.run("UPDATE progress SET scan_boot = ''") }
-    }
-
     /// Scans the whole store if that is `wanted` or due, and otherwise only the items that grow.
-    func run(wanted: Bool, now: Int64, _ checkpoint: () throws -> Void) throws {
+    ///
+    /// - Parameter lossMark: is the value of the `LossMark` from before this call.
+    func run(wanted: Bool, lossMark: Int64?, now: Int64, _ checkpoint: () throws -> Void) throws {
+        let mark = "\(Boot.current) \(lossMark ?? 0)"
         let last = try items.read {
-            try $0.database.rows("SELECT scan_boot, scan_time FROM progress") { ($0.text(0), $0.integer(1)) }.first
+            try $0.database.rows("SELECT scan_mark, scan_time FROM progress") { ($0.text(0), $0.count(1)) }.first
         }
-        let isCurrent = last?.0 == Boot.current && abs(now - (last?.1 ?? 0)) < Self.intervalSeconds
+        let isCurrent = last?.0 == mark && abs(now - (last?.1 ?? 0)) < Self.intervalSeconds
         guard wanted || !isCurrent else {
             for kind in Self.growing { try scan(kind, checkpoint) }
             return try add(InputCopies(store).sentFiles)
         }
-        // A request that comes during the scan replaces this mark, and so is not lost.
-        try items.write { try $0.database.run("UPDATE progress SET scan_boot = 'running'") }
         for kind in [.blob, .layer, .flattened, .context] + Self.growing { try scan(kind, checkpoint) }
         let others = Disk.entries(of: store.root).filter {
             !Self.itemDirectories.contains($0.lastComponent?.string ?? "")
@@ -42,8 +38,8 @@ struct StoreScan {
         let bytes = others.reduce(0) { $0 + DiskUsage(of: $1).bytes }
         try items.write {
             try $0.database.run(
-                "UPDATE progress SET scan_boot = ?, scan_time = ?, other_bytes = ? WHERE scan_boot = 'running'",
-                .text(Boot.current), .integer(now), .integer(bytes))
+                "UPDATE progress SET scan_mark = ?, scan_time = ?, other_bytes = ?",
+                .text(mark), .integer(now), .integer(bytes))
         }
     }
 
@@ -56,7 +52,8 @@ struct StoreScan {
                     + "FROM progress, pragma_page_count, pragma_freelist_count, pragma_page_size")
         }
         let directories = [ItemKind.blob, .layer].compactMap(places.folder).compactMap(Disk.status)
-        return max(0, (known ?? 0) - stepBytes) + directories.reduce(0) { $0 + Disk.storedBytes($1) }
+        return max(0, min(max(known ?? 0, 0), Disk.countMax) - stepBytes)
+            + directories.reduce(0) { $0 + Disk.storedBytes($1) }
     }
 
     private func scan(_ kind: ItemKind, _ checkpoint: () throws -> Void) throws {
@@ -83,7 +80,7 @@ struct StoreScan {
         while case let page = try items.read({
             try $0.select(
                 "WHERE kind = ? AND name > ? ORDER BY name LIMIT \(ItemRows.pageCount)", kindValue, .text(last))
-        }), let end = page.last {
+        }), let end = page.last, end.name.text > last {
             let changed = page.filter { !$0.isAbsent && (kind != .blob || places.status(of: $0.name) == nil) }
             try items.write { rows in for item in changed { try rows.setState(.init(changed: kind), of: item.id) } }
             last = end.name.text

@@ -37,10 +37,10 @@ struct ListSegments {
     }
 
     /// Empty for an item that is no segment.
-    func needs(of item: ItemName) -> [ItemName] {
+    func needs(of item: ItemName) throws -> [ItemName] {
         guard item.kind == .context, item.text.hasPrefix(Self.directoryName + "/"),
             let digest = BlobDigest(hex: item.text.dropFirst(Self.directoryName.utf8.count + 1)),
-            let segment = try? read(digest)
+            let segment = try read(digest)
         else { return [] }
         return LayerList.contents(ofSegment: segment).map(ItemName.blob)
     }

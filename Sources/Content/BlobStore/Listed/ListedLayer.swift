@@ -41,7 +41,7 @@ package struct ListedLayer {
         return (segments, bytes[digests.upperBound...])
     }
 
-    var needs: [ItemName] { (try? index())?.segments.map(ListSegments.item) ?? [] }
+    func needs() throws -> [ItemName] { try index()?.segments.map(ListSegments.item) ?? [] }
 
     /// Throws `absentLayer` if the list is damaged.
     package func list() throws -> LayerList {

@@ -4,8 +4,8 @@ import Linux
 import SQLite
 import SystemPackage
 
-/// The files are removed only when the index is on the disk, so a migration that is killed finds them again. A damaged
-/// record is left out.
+/// Each batch of files is removed once the index has it on the disk. So a migration that is killed loses nothing, and it
+/// frees more space than it takes. A damaged record is left out.
 struct FileRecords {
     private static let batchCount = 256
     private static let bytesMax = 80 << 20
@@ -22,8 +22,6 @@ struct FileRecords {
         }
         let kinds = BoundedRecords.Kind.allCases
         for kind in kinds { try migrate(kind) }
-        try store.index.read { try $0.execute("PRAGMA wal_checkpoint(TRUNCATE)") }
-        try Disk.sync(store.root)
         for directory in [steps] + kinds.map({ store.root.appending($0.rawValue) }) {
             try TreeRemoval.remove(directory)
         }
@@ -69,12 +67,15 @@ struct FileRecords {
     ) throws {
         let dated = files.map { (path: $0, time: Disk.modified($0) ?? 0) }.sorted { $0.time < $1.time }
         for start in stride(from: 0, to: dated.count, by: Self.batchCount) {
+            let batch = dated[start...].prefix(Self.batchCount)
             try store.index.write { database in
-                for file in dated[start...].prefix(Self.batchCount) {
+                for file in batch {
                     guard let name = file.path.lastComponent?.string, let body = read(file.path) else { continue }
                     try add(name, body, file.time, database)
                 }
             }
+            try store.index.sync()
+            for file in batch { try? Disk.remove(file.path) }
         }
     }
 }

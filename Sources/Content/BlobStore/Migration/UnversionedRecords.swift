@@ -3,7 +3,6 @@ import Digests
 import Images
 import Layers
 import Linux
-import SQLite
 import SystemPackage
 import Wire
 
@@ -85,7 +84,7 @@ struct UnversionedRecords {
                 try store.records(.imageTimes).update(key) { $0 ?? "\(name[1]) \(manifest.last ?? "")" }
             }
         }
-        try store.index.read { try $0.execute("PRAGMA wal_checkpoint") }
+        if !usable.isEmpty { try store.index.sync() }
         try TreeRemoval.remove(repo)
     }
 

@@ -171,6 +171,19 @@ private struct OldStore {
         #expect([total.bytes, total.inodes] == used.map { Int64($0) })
     }
 
+    @Test func `keeps an image that a process has added without its events`() throws {
+        let old = try OldStore()
+        let layer = try old.layer("reused")
+        _ = try old.cleanAll {
+            guard try old.images.claims().isEmpty, try old.store.hasMeasured(1) else { return }
+            // The process was killed, and its pins end when its work area is removed.
+            _ = try Store(root: old.store.root)
+            old.images.add("image", needs: [.layer(layer)])
+            for area in try old.store.reapDead() { try area.remove() }
+        }
+        #expect(try old.store.layers.contains(layer) && old.images.claims().count == 1)
+    }
+
     @Test func `keeps an image whose index is lost or damaged at any moment`() throws {
         for damage in ["DROP TABLE needs", "UPDATE items SET referrers = 0", ""] {
             var (moment, hasDamaged) = (0, true)

@@ -69,6 +69,27 @@ import Testing
         }
     }
 
+    /// A test cannot count on an NFS server. weft does not know ramfs as a local file system either.
+    @Test(Privilege.trait) func `needs no shared memory on a file system that may be remote`() async {
+        await #expect(processExitsWith: .success) {
+            let local = try Scratch()
+            let key = StageDigest(of: ["copied"])
+            try local.store.steps.write(key, [1])
+            try local.store.close()
+            try FullDisk.withSmallDisk(of: "ramfs") { disk in
+                try run("/bin/cp", "-a", local.store.root.string, disk.appending("copy").string)
+                for root in [disk.appending("copy"), disk.appending("new")] {
+                    let (one, other) = (try Store(root: root), try Store(root: root))
+                    #expect(one.steps.read(key) == (root.lastComponent == "copy" ? [1] : nil))
+                    try other.steps.write(key, [2])
+                    #expect(one.steps.read(key) == [2])
+                    #expect(try StoreCleaner(one, owners: []) { _ in [] }.clean(CleaningRequest()) != nil)
+                    #expect(try local.names(root.appending("index")) == ["index.db", "index.db-journal"])
+                }
+            }
+        }
+    }
+
     @Test(Privilege.trait) func `belongs to the owner of the store, also if root creates it`() throws {
         try run("/bin/chown", "1234:99", scratch.store.root.string)
         try scratch.store.steps.write(Self.keys[0], [1])

@@ -168,6 +168,14 @@ import Testing
         #expect(left == [])
     }
 
+    @Test func `keeps its contents although the index has wrong counts of referrers`() throws {
+        let layer = try add()
+        try clean()
+        try scratch.store.execute("UPDATE items SET referrers = 0")
+        try clean()
+        #expect(try ListedLayer(layer, in: layers)?.digest(times: .kept) {} == layer)
+    }
+
     @Test func `keeps its contents when it is drafted after a cleaner has made its plan`() throws {
         let other = try Store(root: scratch.store.root)
         let layer = try add(to: other)

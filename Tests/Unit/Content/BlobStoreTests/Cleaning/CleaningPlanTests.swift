@@ -69,7 +69,7 @@ private struct Outcome: Equatable {
         var plan = try CleaningPlan(graph, total: total, rules)
         while let group = try plan.next() {
             for item in group { try plan.noteDeleted(item) }
-            groups.append(group)
+            if !group.isEmpty { groups.append(group) }
         }
         freed = plan.freed.bytes
         shortfall = plan.shortfall
