@@ -18,12 +18,16 @@ import CSQLite
         unsafe connection = opened
         try check(code)
         unsafe sqlite3_extended_result_codes(connection, 1)
-        unsafe sqlite3_busy_timeout(connection, Int32(timeout / .milliseconds(1)))
+        setTimeout(timeout)
     }
 
     deinit {
         unsafe statements.values.forEach { unsafe sqlite3_finalize($0) }
         unsafe sqlite3_close_v2(connection)
+    }
+
+    package func setTimeout(_ timeout: Duration) {
+        unsafe sqlite3_busy_timeout(connection, Int32(timeout / .milliseconds(1)))
     }
 
     /// By default the last connection to close copies the write-ahead log into the database, and syncs both.

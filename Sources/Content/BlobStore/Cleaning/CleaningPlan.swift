@@ -3,7 +3,7 @@
 /// A plan takes the least recently used item that no other item needs, one after the other, until its target is met. So
 /// it never takes an item that a remaining one needs, and it reads only the items that are older than the last it takes.
 struct CleaningPlan<Graph: ItemGraph> {
-    private static var candidatesMax: Int { 64 }
+    private static var candidatesMax: Int { 16 }
 
     var rules: KeepRules
     private var graph: Graph

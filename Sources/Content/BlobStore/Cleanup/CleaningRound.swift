@@ -6,7 +6,7 @@ import SystemPackage
 /// cleaning lock.
 struct CleaningRound {
     /// The least number of groups in a batch, which is deleted under the lock of the pins and takes milliseconds.
-    private static let batchCountMin = 64
+    private static let batchCountMin = 256
 
     private let request: CleaningRequest
     private let store: Store
@@ -68,6 +68,10 @@ struct CleaningRound {
             report.kept = bytes
             totals = try setTarget(rooted: bytes[.root] ?? 0, &report)
         }
+        // Each eviction asks for these, which also forgets the builds that have ended.
+        if request.eviction != nil, request.eviction != .runningBuilds {
+            for name in store.pins.owned.ofRunningBuilds() { rules.kept[name] = .pinned }
+        }
         if isFirst { report.bytesBefore = totals.bytes + report.freedBytes }
         onMeasured()
         if request.listsItems, report.items == nil { report.items = try list() }
@@ -123,9 +127,6 @@ struct CleaningRound {
         for root in roots { for name in [root.item.name] + root.item.needs { rules.kept[name] = .root } }
         try update.replaceClaims(by: claims.map(\.item))
         pinned.formUnion(try withPins { $0 })
-        if request.eviction != nil, request.eviction != .runningBuilds {
-            pinned.formUnion(store.pins.owned.ofRunningBuilds())
-        }
         for name in pinned { rules.kept[name] = .pinned }
         try update.include(pinned: pinned)
         try measure(checkpoint)

@@ -1,7 +1,6 @@
 // Frees disk space in a store that other processes use at the same time.
 package import Digests
 import Linux
-import SQLite
 import SystemPackage
 
 /// Only one cleaner deletes from a store at a time, and it never deletes a pinned item. The store is consistent
@@ -67,13 +66,14 @@ package struct StoreCleaner: Sendable {
             let isEnough = try Disk.availableBytes(store.root) >= request.reserve
             if request.isDryRun || isEnough || report.freedBytes == before { break }
         }
-        if !request.isDryRun, !report.freed.isEmpty { tidy(after: report) }
+        if !request.isDryRun { tidy(after: report, now: now) }
         report.available = try Disk.availableBytes(store.root)
         return report
     }
 
-    private func tidy(after report: CleaningReport) {
-        try? store.index.read { try $0.execute("PRAGMA incremental_vacuum") }
+    private func tidy(after report: CleaningReport, now: Int64) {
+        try? IndexUpdate.dropOldEvents(of: store.index, now: now)
+        try? store.index.shrink()
         guard report.freed[.cache] != nil else { return }
         store.cacheHistories.removeOrphans()
         store.cacheFolder.removeOrphans()

@@ -41,10 +41,10 @@ struct StorePlaces: Sendable {
         }
     }
 
-    /// Passes the names in the directories of `kind` to `body`, some hundred at a time.
+    /// Passes the names in the directories of `kind` to `body`, about a thousand at a time.
     func list(_ kind: ItemKind, _ body: ([ItemName]) throws -> Void) throws {
         guard let folder = folder(of: kind) else { return }
-        let reader = DirectoryReader()
+        let reader = DirectoryReader(bufferBytes: 128 << 10)
         for prefix in folder == root ? InputCopies.directories(of: kind, in: root).map({ $0 + "/" }) : [""] {
             // A directory may be absent, and a work area may go while it is listed.
             guard let directory = try? Kernel.openDirectory(FileName("\(folder)/\(prefix).")) else { continue }

@@ -35,7 +35,10 @@ final class EventLog: Sendable {
         let time = UnixTime.seconds
         let entries = names.map { Entry(name: $0, event: event, time: time) }
         let isDue = waiting.withLock { waiting in
-            guard waiting.count < Self.waitingMax else { return false }
+            guard waiting.count < Self.waitingMax else {
+                index.lossMark.renew()
+                return false
+            }
             let batches = waiting.count / Self.batchCount
             waiting += entries
             return waiting.count / Self.batchCount > batches

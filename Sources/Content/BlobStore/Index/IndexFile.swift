@@ -12,9 +12,9 @@ struct IndexFile: Sendable {
     static let directoryName = "index"
     private static let fileName = "index.db"
     /// How long a statement waits for another process, whose longest transaction is one batch of a cleaning.
-    private static let lockTimeout = Duration.seconds(60)
+    static let lockTimeout = Duration.seconds(60)
     /// The first process to open the index reads the whole log, so the last one leaves only a short log behind.
-    private static let keptLogBytesMax: Int64 = 512 << 10
+    private static let keptLogBytesMax: Int64 = 256 << 10
 
     private static let schema = """
         CREATE TABLE steps (key TEXT NOT NULL UNIQUE, checksum BLOB NOT NULL, body BLOB NOT NULL);

@@ -4,8 +4,9 @@ import SQLite
 /// The work is proportional to what has changed. Files are read outside of transactions, and a row that was used
 /// meanwhile is looked at again. Only the holder of the store's cleaning lock may make an update.
 struct IndexUpdate {
-    /// So many events stay after they were applied, for a `StoreWatch` that has not read them yet.
+    /// So many events stay for so long after they were applied, for a `StoreWatch` that has not read them yet.
     private static let keptEventCount: Int64 = 16_384
+    private static let keptEventSeconds: Int64 = 10
     /// Without a cleaner, a process that ends applies some events once so many wait.
     private static let backlogMax: Int64 = 1 << 18
     private static let backlogBatches = 8
@@ -114,6 +115,17 @@ struct IndexUpdate {
     static func shortenBacklog(of index: StoreIndex) throws {
         guard try index.read({ try EventLog.lastTurn(in: $0) &- appliedTurn(in: $0) }) > backlogMax else { return }
         for _ in 0..<backlogBatches { _ = try index.write { try applyEvents(ItemRows(database: $0)) } }
+    }
+
+    /// The last applied event stays, because the next turn follows from it.
+    static func dropOldEvents(of index: StoreIndex, now: Int64) throws {
+        try index.write {
+            try $0.run(
+                """
+                DELETE FROM events WHERE turn < (
+                    SELECT min(applied, coalesce((SELECT min(turn) FROM events WHERE time >= ?), applied)) FROM progress)
+                """, .integer(now - keptEventSeconds))
+        }
     }
 
     private static func appliedTurn(in database: Database) throws -> Int64 {

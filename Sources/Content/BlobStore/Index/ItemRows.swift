@@ -19,7 +19,7 @@ struct ItemRows {
     }
 
     /// The number of rows that one statement returns or one transaction changes, so that others get their turn.
-    static let pageCount = 512
+    static let pageCount = 1_024
     private static let columns = "items.id, kind, name, bytes, inodes, turn, time, referrers, state"
 
     let database: Database

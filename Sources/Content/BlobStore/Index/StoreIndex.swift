@@ -25,8 +25,10 @@ final class StoreIndex: Sendable {
         }
     }
 
+    private static let freePagesMax: Int64 = 16
+
     private let file: IndexFile
-    private let lossMark: LossMark
+    let lossMark: LossMark
     private let log: @Sendable (String) -> Void
     private let state = Mutex(State())
 
@@ -59,14 +61,18 @@ final class StoreIndex: Sendable {
         }
     }
 
-    /// Runs `body` in a transaction.
+    /// Runs `body` in a transaction. That of a session is a part of the one that holds the write lock, if there is one.
     func write<Value: Sendable>(in session: Int? = nil, _ body: (Database) throws -> Value) throws -> Value {
-        try read(in: session) { database in try database.transaction { try body(database) } }
+        try read(in: session) { database in
+            try session != nil && database.isInTransaction
+                ? body(database) : database.transaction { try body(database) }
+        }
     }
 
     /// Makes one transaction of all that this process writes during `body`, also if that throws. Other threads go on using
     /// the index, and other processes can only read it. Only the holder of the store's cleaning lock may call this.
     func holdingWriteLock<Value>(in session: Int, _ body: () throws -> Value) throws -> Value {
+        guard try self.session() == session else { throw SessionEnded() }
         guard !state.withLock({ $0.holdsWriteLock }) else { return try body() }
         try read(in: session) { try $0.run("BEGIN IMMEDIATE") }
         state.withLock { $0.holdsWriteLock = true }
@@ -105,6 +111,18 @@ final class StoreIndex: Sendable {
         state.disconnect()
     }
 
+    /// Gives back the disk space of deleted rows and of a long log. It does not wait for other processes' readers.
+    func shrink() throws {
+        let freePages = try read { try $0.integer("PRAGMA freelist_count") } ?? 0
+        guard freePages > Self.freePagesMax || file.hasLongLog else { return }
+        for _ in 0...freePages / 1_024 { try read { try $0.execute("PRAGMA incremental_vacuum(1024)") } }
+        try read { database in
+            database.setTimeout(.milliseconds(50))
+            defer { database.setTimeout(IndexFile.lockTimeout) }
+            try database.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+        }
+    }
+
     func close() {
         state.withLock { state in
             state.database?.setCheckpointOnClose(file.identity == state.identity && file.hasLongLog)
@@ -114,6 +132,8 @@ final class StoreIndex: Sendable {
 
     private func use<Value>(_ state: inout State, _ session: Int?, _ body: (Database) throws -> Value) throws -> Value {
         if state.holdsWriteLock, state.database?.isInTransaction != true { state.disconnect() }
+        // A cleaner makes several calls for each item, so the file is looked at only when a batch begins.
+        if state.holdsWriteLock, session == state.session, let database = state.database { return try body(database) }
         // The second look finds a replacement during the opening, which could pair the old database with the new log.
         while true {
             let identity = file.identity

@@ -88,6 +88,6 @@ struct StoreScan {
     }
 
     private func add(_ names: [ItemName]) throws {
-        if !names.isEmpty { try items.write { rows in for name in names { try rows.add(name) } } }
+        if !names.isEmpty { try items.write { rows in for name in names.sorted() { try rows.add(name) } } }
     }
 }

@@ -65,7 +65,7 @@ import Testing
             let store = try Store(root: scratch.store.root)
             for key in Self.keys.prefix(8) { try store.steps.write(key, [UInt8(round)]) }
             try store.close()
-            #expect(Disk.size(scratch["store/index/index.db-wal"]) ?? 0 <= 512 << 10)
+            #expect(Disk.size(scratch["store/index/index.db-wal"]) ?? 0 <= 256 << 10)
         }
     }
 
