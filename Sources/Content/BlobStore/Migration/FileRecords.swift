@@ -7,6 +7,7 @@ import SystemPackage
 /// Each batch of files is removed once the index has it on the disk. So a migration that is killed loses nothing, and it
 /// frees more space than it takes. A damaged record is left out.
 struct FileRecords {
+    static let directoryNames = ["steps"] + BoundedRecords.Kind.allCases.map(\.rawValue)
     private static let batchCount = 256
     private static let bytesMax = 80 << 20
 
@@ -20,11 +21,8 @@ struct FileRecords {
             try ItemRows(database: database).use(
                 ItemName(.step, name), turn: UseTurn.imported(time: time), time: time, isChanged: true)
         }
-        let kinds = BoundedRecords.Kind.allCases
-        for kind in kinds { try migrate(kind) }
-        for directory in [steps] + kinds.map({ store.root.appending($0.rawValue) }) {
-            try TreeRemoval.remove(directory)
-        }
+        for kind in BoundedRecords.Kind.allCases { try migrate(kind) }
+        for name in Self.directoryNames { try TreeRemoval.remove(store.root.appending(name)) }
     }
 
     private func migrate(_ kind: BoundedRecords.Kind) throws {

@@ -30,7 +30,7 @@ final class StoreMigration {
     init?(of root: FilePath) throws {
         lock = try FileLock.wait(root.appending(".migration.lock")) { try Task.checkCancellation() }
         version = try StoreVersion.check(root)
-        isNew = Disk.status(root.appending("layers")) == nil
+        isNew = (["layers"] + FileRecords.directoryNames).allSatisfy { Disk.status(root.appending($0)) == nil }
         guard version < StoreVersion.current else { return nil }
         // Root would leave records that the owner of a rootless store cannot read.
         if StoreIDMap.isRecorded(in: root) { _ = try StoreIDMap.check(root) }
