@@ -8,6 +8,7 @@ from support.changed_files_world import START_TIME, layer_mirrors, listed, mirro
 from support.docker_world import Directory
 from support.released_inputs import MOUNT, Download, recorded_boot
 from support.released_world import pushed
+from support.store_index import records
 
 # This program writes random bytes to /stamp.
 STAMP = r'''
@@ -35,8 +36,9 @@ def assert_formats(store, registry):
     for directory in mirror, layer_mirror:
         assert [path.read_text() for path in Path(directory).rglob('edited')] == ['two\n'], directory
     assert len(listed(store)) == 2, listed(store)
-    for pattern in ('contexts/*/manifest', 'layers/*/chunks', 'downloads/*/record', 'similar-trees/*/*'):
+    for pattern in ('contexts/*/manifest', 'layers/*/chunks', 'downloads/*/record'):
         assert any(path.stat().st_size for path in Path(store).glob(pattern)), f'the store has no {pattern}'
+    assert records(store, 'similar-trees'), 'the index has no similar trees'
     member = zlib.decompressobj(wbits=16 + zlib.MAX_WBITS)
     tar = member.decompress(registry.blob('app', registry.manifest('app', '1')[0]['layers'][-2]['digest']))
     assert len(tar) > 3 << 20 and member.eof and not member.unused_data, 'the blob of the COPY is not one gzip member'

@@ -13,6 +13,7 @@ from support.mesh_cache_world import WAIT_SECONDS_MAX
 from support.released_hosts import BUILD_FLAGS, CachingMesh
 from support.released_world import FixtureRegistry, pushed
 from support.remote_cache_world import LocalCache, RegistryCache
+from support.store_index import query, records
 
 NODE = '''name: a
 store: node-store
@@ -76,10 +77,11 @@ def record_caching_mesh(world, out, _):
     team.build(make_checkout(world), '--build-arg=EDITED=one')
     # A node finishes its writes to the cache before it stops.
     assert team.node.stop(WAIT_SECONDS_MAX) == 0, team.node.log[-2000:]
-    cache, fingerprints = RegistryCache(team.registry), 'node-store/mesh-fingerprints'
-    text = assert_steps_and_mounts(cache)
+    store, text = world.path('node-store'), assert_steps_and_mounts(RegistryCache(team.registry))
     assert text.count('\n seal ') == text.count('\nstep ') + text.count('\nmount '), text
-    assert any(b'src/edited' in path.read_bytes() for path in Path(world.path(fingerprints)).iterdir()), 'no fingerprint'
-    pack(f'{out}/caching-mesh.tar.gz', world.folder, 'service', 'shop', 'ca', 'node.yaml', 'issuer-token', fingerprints,
-         FixtureRegistry.DATA, without=WITHOUT_IMAGE)
+    assert any(b'src/edited' in body for body in records(store, 'mesh-fingerprints')), 'no fingerprint'
+    # The steps must come from the remote cache.
+    query(store, 'DELETE FROM steps')
+    pack(f'{out}/caching-mesh.tar.gz', world.folder, 'service', 'shop', 'ca', 'node.yaml', 'issuer-token', 'node-store/index',
+         'node-store/store-version', FixtureRegistry.DATA, without=WITHOUT_IMAGE)
     return {'caching mesh': recorded}
