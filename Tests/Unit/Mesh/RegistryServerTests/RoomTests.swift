@@ -48,16 +48,19 @@ import Testing
 
     @Test func `go from a cache repo as wholes, the least recently used first`() async throws {
         let (cold, warm, kept) = (TestImage("cold"), TestImage("warmer"), TestImage("of a project"))
-        await registry.push(cold, to: "cache/app", tag: "cold")
         await registry.push(warm, to: "cache/app", tag: "warm")
+        await registry.push(cold, to: "cache/app", tag: "cold")
         await registry.push(kept, to: "app", tag: "v1")
         try leaveAlone(hours: 2)
         #expect(await registry(.get, "/v2/cache/app/manifests/warm").status == 200)
         let claims = RegistryClaims(
             scratch.contents, caches: [try #require(RepoPattern("cache/**"))], now: Int64(Date().timeIntervalSince1970))
         let cleaner = StoreCleaner(scratch.store, owners: [claims], layersOfStep: { _ in nil })
-        let report = try #require(try cleaner.clean(CleaningRequest(budget: 0)))
-        #expect(report.failures.isEmpty)
+        // Each cleaning frees one of the three blobs of an image.
+        for _ in 0..<3 {
+            let size = try #require(try cleaner.clean(CleaningRequest(isDryRun: true))).storeBytes
+            #expect(try cleaner.clean(CleaningRequest(budget: size - 1))?.failures == [])
+        }
         #expect(await registry(.get, "/v2/cache/app/manifests/cold").status == 404)
         #expect(await registry(.get, "/v2/cache/app/manifests/\(cold.manifest.digest)").status == 404)
         #expect(await registry(.get, "/v2/cache/app/blobs/\(BlobDigest(of: cold.layer))").status == 404)
